@@ -47,7 +47,7 @@ esac
 programs=(github.com/spiffe/spire/cmd/spire-server github.com/spiffe/spire/cmd/spire-agent)
 nice -n 10 go get -tool "${programs[@]/%/@$version}" >&2
 mkdir bin
-nice -n 10 go build -trimpath -ldflags='-s -w' -o bin/ "${programs[@]}" >&2
+GOGC=400 nice -n 10 go build -trimpath -gcflags=all=-dwarf=false -ldflags='-s -w' -o bin/ "${programs[@]}" >&2
 mkdir -p "$folder"
 # The agent goes last: the folder counts as built only when both are there.
 mv bin/spire-server "$folder/spire-server"

@@ -19,7 +19,7 @@ if [ ! -x "$binary" ]; then
     staging=$(mktemp -d "$cache/.staging.XXXXXX")
     trap 'rm -rf "$staging"' EXIT
     cd "$source"
-    GOFLAGS="-buildvcs=false -mod=readonly" nice -n 10 go build -trimpath -ldflags='-s -w' -o "$staging/vaultserver" . >&2
+    GOFLAGS="-buildvcs=false -mod=readonly" GOGC=400 nice -n 10 go build -trimpath -gcflags=all=-dwarf=false -ldflags='-s -w' -o "$staging/vaultserver" . >&2
     mkdir -p "$cache/$version"
     mv "$staging/vaultserver" "$binary"
   fi

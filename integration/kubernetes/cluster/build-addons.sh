@@ -13,7 +13,7 @@ coredns=github.com/coredns/coredns@$coredns_version
 driver=github.com/spiffe/spiffe-csi@v0.2.13
 # Its releases have major version 2 and a module path without it: Go knows such versions by their commit only.
 registrar=github.com/kubernetes-csi/node-driver-registrar@v1.3.1-0.20261123145223-94d9281501c9
-export GOTOOLCHAIN=local GOWORK=off CGO_ENABLED=0 GOFLAGS='-buildvcs=false -modcacherw -mod=mod'
+export GOGC=400 GOTOOLCHAIN=local GOWORK=off CGO_ENABLED=0 GOFLAGS='-buildvcs=false -modcacherw -mod=mod'
 command -v go >/dev/null || fail 'Go is needed to build CoreDNS and the CSI driver'
 result=$cache/bin/addons-$(echo "$coredns $driver $registrar $(go env GOVERSION)" | sha256sum | cut -c1-8)
 

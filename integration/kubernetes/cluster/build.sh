@@ -5,7 +5,8 @@
 #
 #   build.sh [--version v1.37.2] [--like kubeadm] [--cached]
 #
-# With --like kubeadm: 1.34, and also kube-proxy. With --cached: exit 3 instead of building.
+# With --like kubeadm: 1.34, and also kube-proxy; ready-made from conda-forge where micromamba is installed.
+# With --cached: exit 3 instead of building.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # shellcheck source=common.sh
@@ -29,12 +30,12 @@ command -v go >/dev/null || fail 'Go is needed to build Kubernetes'
 recipe=1
 components='apiserver kcm scheduler kubelet kubectl'
 [ -z "$like" ] || components+=' proxy'
-export GOTOOLCHAIN=local GOWORK=off CGO_ENABLED=0 GOFLAGS='-buildvcs=false -modcacherw'
+export GOGC=400 GOTOOLCHAIN=local GOWORK=off CGO_ENABLED=0 GOFLAGS='-buildvcs=false -modcacherw'
 key=$version-$(go env GOVERSION)-$(echo "$recipe $components" | sha256sum | cut -c1-8)
 result=$cache/bin/$key
 
 print_when_built() {
-  if [ -x "$result/kube-all" ]; then
+  if [ -x "$result/kubelet" ]; then
     echo "$result"
     exit 0
   fi
@@ -43,14 +44,33 @@ print_when_built() {
 print_when_built
 [ -z "$cached_only" ] || exit 3
 mkdir -p "$cache/bin"
-exec 9>"$cache/lock"
+exec 9>"$cache/$key.lock"
 flock 9
 print_when_built
 
-source=$cache/src/$key
-export GOMODCACHE=$cache/gomod GOCACHE=$cache/gobuild
-rm -rf "$source" "$result.tmp"
+work=$cache/src/$key
+source=$work/module
+programs=(kube-apiserver kube-controller-manager kube-scheduler kubelet kubectl ${like:+kube-proxy})
+export GOMODCACHE=$work/gomod GOCACHE=$work/gobuild
+rm -rf "$source" "$work/conda" "$result.tmp"
 mkdir -p "$source" "$result.tmp"
+
+finish() {
+  gcc -Os -static -s -o "$result.tmp/pause" "$here/pause.c"
+  rm -rf "$result"
+  mv "$result.tmp" "$result"
+  cd /
+  rm -rf "$work"
+  print_when_built
+}
+
+if [ "$version" = "$kubeadm_version" ] && command -v micromamba >/dev/null; then
+  micromamba create --quiet --yes --prefix "$work/conda" --channel conda-forge \
+    "kubernetes-server=${version#v}" "kubernetes-client=${version#v}" >&2
+  for name in "${programs[@]}"; do cp "$work/conda/bin/$name" "$result.tmp/"; done
+  finish
+fi
+
 cd "$source"
 log "building Kubernetes $version into $result; this takes minutes"
 
@@ -121,13 +141,6 @@ stamp="-s -w -X $package.gitVersion=$version -X $package.gitMajor=1 -X $package.
   -X $package.gitTreeState=clean -X $package.gitCommit=0000000000000000000000000000000000000000
   -X $package.buildDate=1970-01-01T00:00:00Z"
 nice -n 10 go build -mod=mod -trimpath -gcflags=all=-dwarf=false -ldflags "${stamp//$'\n'/ }" -o "$result.tmp/kube-all" .
-for name in kube-apiserver kube-controller-manager kube-scheduler kubelet kubectl ${like:+kube-proxy}; do
-  ln -sf kube-all "$result.tmp/$name"
-done
-gcc -Os -static -s -o "$result.tmp/pause" "$here/pause.c"
+for name in "${programs[@]}"; do ln -sf kube-all "$result.tmp/$name"; done
 cp go.mod go.sum main.go "$result.tmp/"
-rm -rf "$result"
-mv "$result.tmp" "$result"
-cd /
-rm -rf "$source" "$GOMODCACHE" "$GOCACHE"
-echo "$result"
+finish

@@ -1,6 +1,6 @@
 # Read by the scripts of this folder: where things are kept, and how they speak.
 default_version=${SIGIL_KUBERNETES_VERSION:-v1.37.2}
-kubeadm_version=v1.34.4
+kubeadm_version=v1.34.3
 coredns_version=v1.12.1
 cache=${XDG_CACHE_HOME:-${HOME:?HOME or XDG_CACHE_HOME must be set}/.cache}/sigil/kubernetes
 packages=$cache/deb/root
