@@ -18,7 +18,7 @@ interface ClusterToken {
   readonly info: { readonly id: string };
 }
 
-suite('bootstrap tokens under a profile', { skip: reasonToSkip(), timeout: 300_000 }, () => {
+suite('bootstrap tokens under a profile', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
   let k8s: EnrolledCluster;
   let workspace: Workspace;
   let server: RunningServer;

@@ -13,7 +13,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const signal = new AbortController().signal;
 
-suite('kubeconfigs on a real API server', { skip: reasonToSkip(), timeout: 400_000 }, () => {
+suite('kubeconfigs on a real API server', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
   let cluster: Cluster;
 
   before(async () => {

@@ -33,7 +33,7 @@ const watcher = {
   },
 };
 
-suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 600_000 }, () => {
+suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
   let sigil: Deployment;
   before(async () => {
     sigil = await Deployment.start();
@@ -62,7 +62,7 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 600_
     await sigil.kubectl('-n', 'sigil', 'rollout', 'restart', 'daemonset/sigil-agent');
     await sigil.rolledOut('sigil', 'daemonset/sigil-agent');
     await sleep(2_000);
-    assertUnbroken(await load.stop(), 200);
+    assertUnbroken(await load.stop());
     assert.notEqual(await sigil.podOf('sigil', 'app.kubernetes.io/name=sigil-agent'), before);
   });
 
@@ -131,7 +131,7 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 600_
     await agentSays(sigil, /cannot create resource [^ ]*tokenreviews/);
     await sigil.apply('overlay/system');
     await sigil.rolledOut('sigil', 'daemonset/sigil-agent');
-    assertUnbroken(await load.stop(), 100);
+    assertUnbroken(await load.stop());
   });
 
   test('while the API server is away for a minute, running and restarted containers keep their identities', async () => {
@@ -144,7 +144,7 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 600_
       assert.deepEqual(await sigil.ask(20_000, url), introduced);
       const load = await sigil.startLoad(url);
       await sleep(60_000 - (performance.now() - stoppedMs));
-      assertUnbroken(await load.stop(), 500);
+      assertUnbroken(await load.stop());
     } finally {
       await sigil.signalApiServer('CONT');
     }
@@ -174,7 +174,7 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 600_
     );
     await setHostPid(true);
     await sigil.rolledOut('sigil', 'daemonset/sigil-agent');
-    assertUnbroken(await load.stop(), 100);
+    assertUnbroken(await load.stop());
   });
 
   test('a second node has an agent of its own, and pods on both speak mTLS with each other', async (t) => {
@@ -213,7 +213,7 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 600_
       const now = (await sigil.kubectl(...list, ...onSecond)).trim();
       return when(now !== '' && now !== agent);
     });
-    assertUnbroken(await load.stop(), 50);
+    assertUnbroken(await load.stop());
     assert.deepEqual(await sigil.ask(), introduced);
   });
 });

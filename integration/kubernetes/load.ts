@@ -1,6 +1,6 @@
 /**
  * Runs on a node: asks a URL 50 times a second, less often on a busy machine, which would do nothing else, each time
- * on a new connection, until its standard input ends; then prints what came of it as JSON.
+ * on a new connection, until its standard input ends and it has asked 100 times; then prints what came of it as JSON.
  *
  * usage: load.ts URL
  */
@@ -10,17 +10,22 @@ import { slowness } from '../local/harness/pace.ts';
 const url = String(process.argv[2]);
 const under = new Set<Promise<void>>();
 const failures: string[] = [];
+const leastRequests = 100;
 let requests = 0;
 
-let timer = setTimeout(next, 0);
+setTimeout(next, 0);
 function next(): void {
-  timer = setTimeout(next, 20 * slowness());
+  if (process.stdin.readableEnded && requests >= leastRequests) {
+    void report();
+    return;
+  }
+  setTimeout(next, 20 * slowness());
   const asked = ask();
   under.add(asked);
   void asked.finally(() => under.delete(asked));
 }
 process.stdout.write('started\n');
-process.stdin.resume().on('end', () => void report());
+process.stdin.resume();
 
 async function ask(): Promise<void> {
   requests++;
@@ -48,7 +53,6 @@ async function ask(): Promise<void> {
 }
 
 async function report(): Promise<void> {
-  clearTimeout(timer);
   await Promise.all(under);
   const summary = { requests, failed: failures.length, failures: failures.slice(0, 5) };
   process.stdout.write(`${JSON.stringify(summary)}\n`);

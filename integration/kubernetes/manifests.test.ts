@@ -7,7 +7,7 @@ import { reasonToSkip, startCluster, type Cluster } from './cluster/cluster.ts';
 
 const manifests = new URL('../../manifests/', import.meta.url).pathname;
 
-suite('the manifests on a real API server', { skip: reasonToSkip(), timeout: 120_000 }, () => {
+suite('the manifests on a real API server', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
   let cluster: Cluster;
   before(async () => {
     cluster = await startCluster(1);

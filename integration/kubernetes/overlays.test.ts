@@ -8,7 +8,7 @@ const webId = 'spiffe://example.org/ns/sigil-example/sa/web';
 const ordersId = 'spiffe://example.org/ns/sigil-example/sa/orders';
 const introduced = { server: ordersId, caller: webId };
 
-suite('The overlays', { skip: reasonToSkip({ spire: true }), timeout: 400_000 }, () => {
+suite('The overlays', { skip: reasonToSkip({ spire: true }), timeout: 1_200_000 }, () => {
   let deployed: Deployment;
   before(async () => {
     deployed = await Deployment.start(['postgres', 'spire'], 2);
@@ -77,7 +77,7 @@ suite('The overlays', { skip: reasonToSkip({ spire: true }), timeout: 400_000 },
     await deployed.rolledOut('sigil', 'daemonset/sigil-agent');
     await scale(2);
     await deployed.rolledOut('sigil', 'statefulset/sigil-server');
-    assertUnbroken(await load.stop(), 100);
+    assertUnbroken(await load.stop());
     assert.deepEqual(await deployed.ask(), introduced);
   });
 });

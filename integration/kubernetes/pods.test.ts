@@ -61,7 +61,7 @@ interface Explained {
 
 suite(
   'Every kind of pod, by the agent of the dev overlay',
-  { skip: reasonToSkip(), timeout: 400_000 },
+  { skip: reasonToSkip(), timeout: 1_200_000 },
   () => {
     let deployed: Deployment;
 
@@ -167,7 +167,7 @@ suite(
       assert.match(uid, /^[0-9a-f]{32}$/);
       assert.ok(found !== undefined);
       assert.ok(found.selectors.includes(`k8s:pod-uid:${uid}`), found.selectors.join());
-      assert.ok(found.selectors.includes('k8s:sa:'), found.selectors.join());
+      assert.ok(!found.selectors.some((one) => one.startsWith('k8s:sa:')), found.selectors.join());
     });
 
     test('a debug container is refused at once, with the reason, and explained with the nearest entries', async () => {

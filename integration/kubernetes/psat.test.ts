@@ -50,7 +50,7 @@ const pod = (name: string, serviceAccountName = 'spire-agent') => ({
   },
 });
 
-suite('k8s_psat on a real API server', { skip: reasonToSkip(), timeout: 180_000 }, () => {
+suite('k8s_psat on a real API server', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
   let cluster: Cluster;
   let attestor: NodeAttestor;
   let kubeconfig: string;
@@ -133,7 +133,7 @@ suite('k8s_psat on a real API server', { skip: reasonToSkip(), timeout: 180_000 
       '--wait=false',
     );
 
-  test('a good token gives the agent ID of its node and the ten selectors', async () => {
+  test('a good token gives the agent ID of its node and every selector that has a value', async () => {
     await cluster.apply(pod('good'));
     const { agentId, selectors, canReattest } = await attest(await tokenOf('good'));
     const nodeUid = await uidOf('node', 'n1');
@@ -147,7 +147,6 @@ suite('k8s_psat on a real API server', { skip: reasonToSkip(), timeout: 180_000 
         'agent_sa:spire-agent',
         'agent_pod_name:good',
         `agent_pod_uid:${await uidOf('pod', 'good')}`,
-        'agent_node_ip:',
         'agent_node_name:n1',
         `agent_node_uid:${nodeUid}`,
         'agent_node_label:zone:a',

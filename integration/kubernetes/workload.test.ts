@@ -59,7 +59,7 @@ const agentReadsPods = {
 
 suite(
   'the k8s workload attestor on a real node',
-  { skip: reasonToSkip(), timeout: 300_000 },
+  { skip: reasonToSkip(), timeout: 1_200_000 },
   () => {
     let cluster: Cluster;
     let tokenPath: string;

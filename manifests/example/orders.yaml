@@ -26,6 +26,9 @@ spec:
         - name: app
           image: node
           command: [node, /app/app.mjs]
+          # A pod without requests gets no CPU while others on its node are busy.
+          resources: &small
+            requests: { cpu: 100m, memory: 32Mi }
           securityContext: &restricted
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -37,6 +40,7 @@ spec:
           command: [envoy]
           args:
             [-c, /app/envoy.yaml, --disable-hot-restart, --concurrency, '1', --log-level, warning]
+          resources: *small
           securityContext: *restricted
           volumeMounts:
             - { name: config, mountPath: /app, readOnly: true }

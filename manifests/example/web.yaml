@@ -32,6 +32,9 @@ spec:
             periodSeconds: 1
             timeoutSeconds: 5
             failureThreshold: 300
+          # A pod without requests gets no CPU while others on its node are busy.
+          resources: &small
+            requests: { cpu: 100m, memory: 32Mi }
           securityContext: &restricted
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -43,6 +46,7 @@ spec:
           command: [envoy]
           args:
             [-c, /app/envoy.yaml, --disable-hot-restart, --concurrency, '1', --log-level, warning]
+          resources: *small
           securityContext: *restricted
           volumeMounts:
             - { name: config, mountPath: /app, readOnly: true }

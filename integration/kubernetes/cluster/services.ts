@@ -5,11 +5,10 @@
  *
  * usage: services.ts
  */
-import { execFile, execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { createServer, connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
 
 interface Item {
   readonly metadata: {
@@ -32,7 +31,7 @@ interface Slice extends Item {
   }[];
 }
 
-const run = promisify(execFile);
+const proxyPort = 8001;
 const dnsAddress = '10.96.0.10';
 const apiServer = '10.96.0.1';
 const names = new Map<string, string>();
@@ -40,6 +39,8 @@ const targets = new Map<string, readonly { readonly host: string; readonly port:
 const listening = new Set<string>();
 let turn = 0;
 
+// One kubectl for all requests: starting one for each would take half a core.
+spawn('kubectl', ['proxy', `--port=${proxyPort}`], { stdio: 'ignore' });
 addAddress(dnsAddress);
 const dns = createSocket('udp4');
 dns.on('message', (query, from) => dns.send(answer(query), from.port, from.address));
@@ -47,17 +48,21 @@ dns.bind(53, dnsAddress);
 process.stdout.write('ready\n');
 for (;;) {
   try {
-    follow(await list<Service>('services'), await list<Slice>('endpointslices'));
+    follow(
+      await list<Service>('api/v1/services'),
+      await list<Slice>('apis/discovery.k8s.io/v1/endpointslices'),
+    );
   } catch {
     // The API server is away: what is known stays.
   }
   await sleep(500);
 }
 
-async function list<T>(resource: string): Promise<readonly T[]> {
-  const args = ['get', resource, '-A', '-o', 'json', '--request-timeout=2s'];
-  const { stdout } = await run('kubectl', args, { maxBuffer: 16 * 1024 * 1024 });
-  return (JSON.parse(stdout) as { items: readonly T[] }).items;
+async function list<T>(path: string): Promise<readonly T[]> {
+  const signal = AbortSignal.timeout(10_000);
+  const response = await fetch(`http://127.0.0.1:${proxyPort}/${path}`, { signal });
+  if (!response.ok) throw new Error(await response.text());
+  return ((await response.json()) as { items: readonly T[] }).items;
 }
 
 function follow(services: readonly Service[], slices: readonly Slice[]): void {
@@ -105,7 +110,7 @@ function forward(client: Socket, key: string): void {
     [server, client],
   ] as const) {
     one.setNoDelay(true);
-    one.on('error', () => other.destroy()).on('close', () => other.destroy());
+    one.on('error', () => other.destroy()).on('close', () => other.destroySoon());
     one.pipe(other);
   }
 }

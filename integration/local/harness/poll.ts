@@ -17,6 +17,7 @@ export async function eventually<T>(
   const start = performance.now();
   let cause: unknown;
   for (;;) {
+    const askedAt = performance.now();
     try {
       const value = await check();
       if (value !== undefined) return value;
@@ -29,7 +30,8 @@ export async function eventually<T>(
     if (spentMs > deadlineMs * slowness()) {
       throw new Error(`after ${Math.round(spentMs)} ms still not: ${what}`, { cause });
     }
-    await sleep(everyMs);
+    // A check that starts a program would otherwise take the core from what it waits for.
+    await sleep(Math.max(everyMs, Math.min(1_000, performance.now() - askedAt)));
   }
 }
 
