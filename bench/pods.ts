@@ -18,7 +18,7 @@ import { K8sAttestor } from '../agent/plugins/WorkloadAttestor/k8s/attestor.ts';
 import { systemClock as clock } from '../common/clock/clock.ts';
 import { KubeClient } from '../common/kube/kube-client.ts';
 import { silentLogger as log } from '../common/log/logger.ts';
-import { dialUnix } from '../common/rpc/rpc-channel.ts';
+import { dialUnix } from '../common/rpc/client/rpc-channel.ts';
 import { Secret } from '../common/secret/secret.ts';
 import { noMetrics } from '../common/telemetry/metrics.ts';
 import { Lives } from './pods-life.ts';

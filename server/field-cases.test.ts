@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Init } from '../common/rpc/contract.ts';
-import type { RpcChannel } from '../common/rpc/rpc-channel.ts';
+import type { RpcChannel } from '../common/rpc/client/rpc-channel.ts';
 import { agentService } from '../common/rpc/services/agent.ts';
 import { entryService } from '../common/rpc/services/entry.ts';
 import { svidService } from '../common/rpc/services/svid.ts';

@@ -1,9 +1,9 @@
 import { verifyServer, type dialServer } from '../agent/client/dial.ts';
 import { hasCode } from '../common/errors/spiffe-error.ts';
 import type { CallOptions, Method } from '../common/rpc/contract.ts';
-import { RpcError } from '../common/rpc/rpc-error.ts';
-import type { RpcChannel } from '../common/rpc/rpc-channel.ts';
-import type { TlsCredentials, VerifyClient } from '../common/rpc/tls-listener.ts';
+import { RpcError } from '../common/rpc/client/rpc-error.ts';
+import type { RpcChannel } from '../common/rpc/client/rpc-channel.ts';
+import type { TlsCredentials, VerifyClient } from '../common/rpc/server/tls-listener.ts';
 import { certificatesFromPem } from '../common/x509/pem.ts';
 import { SpiffeError } from '../common/errors/spiffe-error.ts';
 import { callOnce, failure, openCall, type Endpoint, type Link } from './calls.ts';
@@ -132,7 +132,7 @@ function chainOf(credentials: TlsCredentials): readonly Uint8Array[] {
   return known;
 }
 
-/** As `common/rpc/rpc-channel.ts` over TCP: it connects with the first call and redials by itself. */
+/** As `common/rpc/client/rpc-channel.ts` over TCP: it connects with the first call and redials by itself. */
 class SimulatedChannel implements RpcChannel {
   readonly #dial: () => Promise<Connection>;
   readonly #options: DialOptions;

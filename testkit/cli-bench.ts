@@ -8,7 +8,7 @@ import { runCli } from '../common/cli/run-cli.ts';
 import { silentLogger } from '../common/log/logger.ts';
 import { createPeerTracker } from '../common/peertracker/peer-tracker.ts';
 import type { Interceptor, ServedMethod } from '../common/rpc/contract.ts';
-import { createRpcServer } from '../common/rpc/rpc-server.ts';
+import { createRpcServer } from '../common/rpc/server/rpc-server.ts';
 
 interface CliResult {
   readonly code: number;

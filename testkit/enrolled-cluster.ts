@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { systemClock } from '../common/clock/clock.ts';
-import type { RpcChannel } from '../common/rpc/rpc-channel.ts';
+import type { RpcChannel } from '../common/rpc/client/rpc-channel.ts';
 import { serverEnrollmentService as service } from '../common/rpc/services/server-enrollment.ts';
 import { goodReading } from './enrollment.ts';
 import { FakeKubeApi } from './kube-api-server.ts';

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { connect, type TLSSocket } from 'node:tls';
 import { systemClock } from '../common/clock/clock.ts';
 import type { Interceptor } from '../common/rpc/contract.ts';
-import { createRpcServer } from '../common/rpc/rpc-server.ts';
-import type { TlsCredentials } from '../common/rpc/tls-listener.ts';
+import { createRpcServer } from '../common/rpc/server/rpc-server.ts';
+import type { TlsCredentials } from '../common/rpc/server/tls-listener.ts';
 import { verifyX509Svid } from '../common/x509/svid.ts';
 import {
   checkAnswer,

@@ -9,7 +9,7 @@ import { createHttp2Server, type Http2ServerHost } from '../common/rpc/http2/ser
 import { settingId } from '../common/rpc/http2/settings.ts';
 import { defaultLimits } from '../common/rpc/limits.ts';
 import { serveStream, serveUnary } from '../common/rpc/serve.ts';
-import { UnreadAnswers } from '../common/rpc/unread-answers.ts';
+import { UnreadAnswers } from '../common/rpc/server/unread-answers.ts';
 import { FakeClock } from './fake-clock.ts';
 import { FakeSocket, FakeTlsSocket } from './http2-fake-socket.ts';
 import {

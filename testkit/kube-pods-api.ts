@@ -2,7 +2,7 @@ import { systemClock } from '../common/clock/clock.ts';
 import { silentLogger } from '../common/log/logger.ts';
 import { createPeerTracker } from '../common/peertracker/peer-tracker.ts';
 import type { ServerStream } from '../common/rpc/contract.ts';
-import { createRpcServer, type RpcServer } from '../common/rpc/rpc-server.ts';
+import { createRpcServer, type RpcServer } from '../common/rpc/server/rpc-server.ts';
 import { serveStream, serveUnary } from '../common/rpc/serve.ts';
 import { kubernetesPodsService } from '../common/rpc/services/kubernetes-pods.ts';
 import { k8s, v1alpha1 } from '../proto/gen/kubernetes-pods.js';

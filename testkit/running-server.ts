@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { systemClock } from '../common/clock/clock.ts';
 import { silentLogger, type Logger } from '../common/log/logger.ts';
-import { dialTls, dialUnix, type RpcChannel } from '../common/rpc/rpc-channel.ts';
+import { dialTls, dialUnix, type RpcChannel } from '../common/rpc/client/rpc-channel.ts';
 import { agentService } from '../common/rpc/services/agent.ts';
 import { serverIdOf } from '../common/spiffe/spiffe-id.ts';
 import { noMetrics, type Metrics } from '../common/telemetry/metrics.ts';

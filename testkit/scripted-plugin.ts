@@ -8,7 +8,7 @@ import { systemClock } from '../common/clock/clock.ts';
 import { SpiffeError } from '../common/errors/spiffe-error.ts';
 import { silentLogger } from '../common/log/logger.ts';
 import { createCallerReader } from '../common/peertracker/peer-tracker.ts';
-import { createRpcServer } from '../common/rpc/rpc-server.ts';
+import { createRpcServer } from '../common/rpc/server/rpc-server.ts';
 import { serveStream, serveUnary } from '../common/rpc/serve.ts';
 import { agentPluginNames } from '../common/rpc/services/agent-plugin-names.ts';
 import { workloadAttestorService } from '../common/rpc/services/agent-plugins.ts';

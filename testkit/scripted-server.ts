@@ -3,7 +3,7 @@ import { systemClock } from '../common/clock/clock.ts';
 import { SpiffeError } from '../common/errors/spiffe-error.ts';
 import { silentLogger } from '../common/log/logger.ts';
 import type { Call, PeerIdentity, ServedMethod } from '../common/rpc/contract.ts';
-import { createRpcServer, type RpcServer } from '../common/rpc/rpc-server.ts';
+import { createRpcServer, type RpcServer } from '../common/rpc/server/rpc-server.ts';
 import { serveStream, serveUnary } from '../common/rpc/serve.ts';
 import { agentService } from '../common/rpc/services/agent.ts';
 import { bundleService } from '../common/rpc/services/bundle.ts';

@@ -11,7 +11,7 @@ import { createServer } from 'node:http';
 import { systemClock } from '../../common/clock/clock.ts';
 import { silentLogger } from '../../common/log/logger.ts';
 import { createPeerTracker } from '../../common/peertracker/peer-tracker.ts';
-import { createRpcServer } from '../../common/rpc/rpc-server.ts';
+import { createRpcServer } from '../../common/rpc/server/rpc-server.ts';
 import { serveStream } from '../../common/rpc/serve.ts';
 import { workloadService } from '../../common/rpc/services/workload.ts';
 import { X509BundlesResponse } from '../../proto/gen/workload-api.js';

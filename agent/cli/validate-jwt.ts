@@ -3,7 +3,7 @@ import { stringFlag } from '../../common/cli/flags.ts';
 import { outputFlag } from '../../common/cli/output.ts';
 import { sorted, type Json } from '../../common/cli/proto-json.ts';
 import { hasCode, messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
-import { RpcError } from '../../common/rpc/rpc-error.ts';
+import { RpcError } from '../../common/rpc/client/rpc-error.ts';
 import { workloadService } from '../../common/rpc/services/workload.ts';
 import type { google } from '../../proto/gen/workload-api.js';
 import { workloadFlags, withWorkloadApi } from './connections.ts';

@@ -1,6 +1,6 @@
 import { hasCode, messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Channel } from '../../common/rpc/contract.ts';
-import { dialTls } from '../../common/rpc/rpc-channel.ts';
+import { dialTls } from '../../common/rpc/client/rpc-channel.ts';
 import type { Clock } from '../../common/clock/clock.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';

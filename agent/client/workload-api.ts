@@ -1,6 +1,6 @@
 import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Method } from '../../common/rpc/contract.ts';
-import { dialUnix } from '../../common/rpc/rpc-channel.ts';
+import { dialUnix } from '../../common/rpc/client/rpc-channel.ts';
 import { workloadService } from '../../common/rpc/services/workload.ts';
 import { Secret } from '../../common/secret/secret.ts';
 import { trustDomainId, type TrustDomain } from '../../common/spiffe/trust-domain.ts';

@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/clock/clock.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { ServedMethod } from '../../common/rpc/contract.ts';
-import { createReflection } from '../../common/rpc/reflection.ts';
+import { createReflection } from '../../common/rpc/server/reflection.ts';
 import type { Metrics } from '../../common/telemetry/metrics.ts';
 import type { StreamRegistry } from '../../sds/registry.ts';
 import { createSdsService } from '../../sds/service.ts';

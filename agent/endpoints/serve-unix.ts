@@ -3,7 +3,7 @@ import type { Lifecycle } from '../../common/lifecycle/lifecycle.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { PeerTracker } from '../../common/peertracker/peer-tracker.ts';
 import type { Interceptor, ServedMethod } from '../../common/rpc/contract.ts';
-import { createRpcServer } from '../../common/rpc/rpc-server.ts';
+import { createRpcServer } from '../../common/rpc/server/rpc-server.ts';
 import type { Metrics } from '../../common/telemetry/metrics.ts';
 import type { AgentConfig } from '../config.ts';
 

@@ -6,7 +6,7 @@ import { test, type TestContext } from 'node:test';
 import { systemClock } from '../../common/clock/clock.ts';
 import { KubeClient } from '../../common/kube/kube-client.ts';
 import { silentLogger } from '../../common/log/logger.ts';
-import { dialUnix } from '../../common/rpc/rpc-channel.ts';
+import { dialUnix } from '../../common/rpc/client/rpc-channel.ts';
 import { Secret } from '../../common/secret/secret.ts';
 import { k8s } from '../../proto/gen/kubernetes-pods.js';
 import { FakeClock } from '../../testkit/fake-clock.ts';

@@ -2,7 +2,7 @@ import { closeSync, openSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
-import { freeSocketPath } from '../../common/rpc/socket-file.ts';
+import { freeSocketPath } from '../../common/rpc/server/socket-file.ts';
 
 /** Holds a data directory for one agent. */
 interface DirectoryLock {

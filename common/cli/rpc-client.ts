@@ -2,8 +2,8 @@ import { formatDuration } from '../config/duration.ts';
 import { hasCode, SpiffeError } from '../errors/spiffe-error.ts';
 import type { GrpcStatusName } from '../errors/codes.ts';
 import type { Channel, ClientStream, Init, Method } from '../rpc/contract.ts';
-import { dialUnix } from '../rpc/rpc-channel.ts';
-import { RpcError } from '../rpc/rpc-error.ts';
+import { dialUnix } from '../rpc/client/rpc-channel.ts';
+import { RpcError } from '../rpc/client/rpc-error.ts';
 
 /** A connection to a program on this machine, for the life of one command. */
 export interface RpcClient {

@@ -2,7 +2,7 @@ import type { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import { systemClock, type Clock } from '../clock/clock.ts';
 import type { Logger } from '../log/logger.ts';
-import { HandshakeBudget } from '../rpc/handshake-budget.ts';
+import { HandshakeBudget } from '../rpc/server/handshake-budget.ts';
 import { defaultLimits, type RpcLimits } from '../rpc/limits.ts';
 import { addressKey } from '../text/address-key.ts';
 

@@ -2,7 +2,7 @@ import { systemClock } from '../../common/clock/clock.ts';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { silentLogger } from '../../common/log/logger.ts';
 import { createPeerTracker } from '../../common/peertracker/peer-tracker.ts';
-import { createRpcServer, type RpcServer } from '../../common/rpc/rpc-server.ts';
+import { createRpcServer, type RpcServer } from '../../common/rpc/server/rpc-server.ts';
 import { serveStream, serveUnary } from '../../common/rpc/serve.ts';
 import { ask, chat, textOf, watch } from '../../testkit/suites/transport-parts.ts';
 

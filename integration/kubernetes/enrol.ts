@@ -1,6 +1,6 @@
 import { serverIdOf } from '../../common/spiffe/spiffe-id.ts';
 import { parseTrustDomain } from '../../common/spiffe/trust-domain.ts';
-import { dialTls, type RpcChannel } from '../../common/rpc/rpc-channel.ts';
+import { dialTls, type RpcChannel } from '../../common/rpc/client/rpc-channel.ts';
 import { agentService } from '../../common/rpc/services/agent.ts';
 import { entryService } from '../../common/rpc/services/entry.ts';
 import { parseCertificate } from '../../common/x509/certificate.ts';

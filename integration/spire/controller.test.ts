@@ -1,8 +1,8 @@
 // What spire-controller-manager asks of a server, replayed on ours and on a real spire-server: the same answers.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { dialUnix, type RpcChannel } from '../../common/rpc/rpc-channel.ts';
-import { RpcError } from '../../common/rpc/rpc-error.ts';
+import { dialUnix, type RpcChannel } from '../../common/rpc/client/rpc-channel.ts';
+import { RpcError } from '../../common/rpc/client/rpc-error.ts';
 import { entryService } from '../../common/rpc/services/entry.ts';
 import { trustDomainService } from '../../common/rpc/services/trust-domain.ts';
 import type { Init } from '../../common/rpc/contract.ts';

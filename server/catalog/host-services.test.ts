@@ -7,8 +7,8 @@ import { systemClock } from '../../common/clock/clock.ts';
 import { hasCode } from '../../common/errors/spiffe-error.ts';
 import { silentLogger } from '../../common/log/logger.ts';
 import { createCallerReader } from '../../common/peertracker/peer-tracker.ts';
-import { dialUnix } from '../../common/rpc/rpc-channel.ts';
-import { createRpcServer } from '../../common/rpc/rpc-server.ts';
+import { dialUnix } from '../../common/rpc/client/rpc-channel.ts';
+import { createRpcServer } from '../../common/rpc/server/rpc-server.ts';
 import {
   agentStoreService,
   identityProviderService,

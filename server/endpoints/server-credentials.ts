@@ -1,4 +1,4 @@
-import type { TlsCredentials } from '../../common/rpc/tls-listener.ts';
+import type { TlsCredentials } from '../../common/rpc/server/tls-listener.ts';
 import type { KeyPair } from '../../common/x509/keys.ts';
 import { tlsPemOf } from '../../common/x509/pem.ts';
 

@@ -3,7 +3,7 @@ import type { Clock } from '../../common/clock/clock.ts';
 import { createHttpServer, type HttpServerOptions } from '../../common/http/http-server.ts';
 import type { Lifecycle } from '../../common/lifecycle/lifecycle.ts';
 import type { Logger } from '../../common/log/logger.ts';
-import type { TlsCredentials } from '../../common/rpc/tls-listener.ts';
+import type { TlsCredentials } from '../../common/rpc/server/tls-listener.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { FederationRelationship } from '../../common/spiffe/federation-relationship.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';

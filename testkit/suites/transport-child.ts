@@ -8,7 +8,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { dialUnix } from '../../common/rpc/rpc-channel.ts';
+import { dialUnix } from '../../common/rpc/client/rpc-channel.ts';
 import { ask, chat, headersFrame, http2Preface, settingsFrame, textOf } from './transport-parts.ts';
 
 const [what, path = '', count] = process.argv.slice(2);

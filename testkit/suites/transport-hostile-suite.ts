@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { suite, test } from 'node:test';
 import { defaultLimits } from '../../common/rpc/limits.ts';
-import { RpcError } from '../../common/rpc/rpc-error.ts';
+import { RpcError } from '../../common/rpc/client/rpc-error.ts';
 import { serveUnary } from '../../common/rpc/serve.ts';
 import {
   ask,

@@ -4,7 +4,7 @@ import { suite, test } from 'node:test';
 import { asError, hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { silentLogger, type Logger } from '../../common/log/logger.ts';
 import type { Call, Interceptor } from '../../common/rpc/contract.ts';
-import { RpcError } from '../../common/rpc/rpc-error.ts';
+import { RpcError } from '../../common/rpc/client/rpc-error.ts';
 import { serveStream, serveUnary } from '../../common/rpc/serve.ts';
 import {
   ask,

@@ -5,7 +5,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { suite, test, type TestContext } from 'node:test';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { defaultLimits } from '../../common/rpc/limits.ts';
-import type { RpcChannel } from '../../common/rpc/rpc-channel.ts';
+import type { RpcChannel } from '../../common/rpc/client/rpc-channel.ts';
 import { RecordedMetrics } from '../envoy-service.ts';
 import type { FakeClock } from '../fake-clock.ts';
 import {

@@ -5,9 +5,9 @@ import { connect as connectTls, type ConnectionOptions } from 'node:tls';
 import { systemClock } from '../../common/clock/clock.ts';
 import { hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { defaultLimits } from '../../common/rpc/limits.ts';
-import type { RpcChannel } from '../../common/rpc/rpc-channel.ts';
-import { RpcError } from '../../common/rpc/rpc-error.ts';
-import type { TlsCredentials } from '../../common/rpc/tls-listener.ts';
+import type { RpcChannel } from '../../common/rpc/client/rpc-channel.ts';
+import { RpcError } from '../../common/rpc/client/rpc-error.ts';
+import type { TlsCredentials } from '../../common/rpc/server/tls-listener.ts';
 import { createTestCa } from '../test-ca.ts';
 import {
   ask,

@@ -1,7 +1,7 @@
 import type { ErrorCode } from '../../errors/codes.ts';
 import { messageOf, SpiffeError } from '../../errors/spiffe-error.ts';
 import type { ClientStream } from '../../rpc/contract.ts';
-import { RpcError } from '../../rpc/rpc-error.ts';
+import { RpcError } from '../../rpc/client/rpc-error.ts';
 
 /** Which plugin spoke. */
 export interface PluginInfo {

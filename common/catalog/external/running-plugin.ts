@@ -6,7 +6,7 @@ import {
   openPluginSession,
   type HostServices,
   type PluginSession,
-} from '../../rpc/plugin-session.ts';
+} from '../../go-plugin/plugin-session.ts';
 import {
   pluginConfigService,
   pluginConfigServiceName,

@@ -13,7 +13,7 @@ import type {
 } from '../contract.ts';
 import { EncodedParts } from '../encoded-parts.ts';
 import { statusOf, type WireStatus } from '../grpc-status.ts';
-import { intercept, type CallObserver, type ServedCall } from '../served-call.ts';
+import { intercept, type CallObserver, type ServedCall } from '../server/served-call.ts';
 import type { ErrorCodeName, StreamFault } from './faults.ts';
 import { MessageReader, type MessageSink } from './grpc-framing.ts';
 import {

@@ -4,8 +4,8 @@ import { transportPeersSuite } from '../../../testkit/suites/transport-peers-sui
 import { transportTlsHostileSuite } from '../../../testkit/suites/transport-tls-hostile-suite.ts';
 import { transportTlsSuite } from '../../../testkit/suites/transport-tls-suite.ts';
 import { transportSuite } from '../../../testkit/suites/transport-suite.ts';
-import { dialTls, dialUnix } from '../rpc-channel.ts';
-import { createRpcServer, type RpcServerOptions } from '../rpc-server.ts';
+import { dialTls, dialUnix } from '../client/rpc-channel.ts';
+import { createRpcServer, type RpcServerOptions } from '../server/rpc-server.ts';
 
 const own = {
   createServer: (options: RpcServerOptions) =>

@@ -1,4 +1,4 @@
-import { dialUnix } from '../../../common/rpc/rpc-channel.ts';
+import { dialUnix } from '../../../common/rpc/client/rpc-channel.ts';
 import { workloadService } from '../../../common/rpc/services/workload.ts';
 import { parseCertificate } from '../../../common/x509/certificate.ts';
 

@@ -1,7 +1,7 @@
 // Who may speak to whom, decided by Envoys with secrets from a real server and agent.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { dialUnix } from '../../../common/rpc/rpc-channel.ts';
+import { dialUnix } from '../../../common/rpc/client/rpc-channel.ts';
 import { bundleService } from '../../../common/rpc/services/bundle.ts';
 import { createTestCa, type TestCa } from '../../../testkit/test-ca.ts';
 import { startAgent, type RunningAgent } from '../harness/agent.ts';

@@ -1,7 +1,7 @@
 import { systemClock } from '../../../common/clock/clock.ts';
 import { createPeerTracker } from '../../../common/peertracker/peer-tracker.ts';
 import { transportUnderTest } from '../harness/transport.ts';
-import { createRpcServer } from '../../../common/rpc/rpc-server.ts';
+import { createRpcServer } from '../../../common/rpc/server/rpc-server.ts';
 import type { Identity, IdentityView } from '../../../common/spiffe/identity-view.ts';
 import type { X509Svid } from '../../../common/spiffe/x509-svid.ts';
 import { sdsConfigSchema } from '../../../sds/config.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { dialUnix, type RpcChannel } from '../../../common/rpc/rpc-channel.ts';
+import { dialUnix, type RpcChannel } from '../../../common/rpc/client/rpc-channel.ts';
 import { bundleService } from '../../../common/rpc/services/bundle.ts';
 import { entryService } from '../../../common/rpc/services/entry.ts';
 import { startAgent, type RunningAgent } from '../harness/agent.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { systemClock } from '../../../common/clock/clock.ts';
 import { hasCode } from '../../../common/errors/spiffe-error.ts';
-import type { RpcChannel } from '../../../common/rpc/rpc-channel.ts';
+import type { RpcChannel } from '../../../common/rpc/client/rpc-channel.ts';
 import { entryService } from '../../../common/rpc/services/entry.ts';
 import { nodeTokenService } from '../../../common/rpc/services/fleet.ts';
 import { serverEnrollmentService as service } from '../../../common/rpc/services/server-enrollment.ts';

@@ -11,7 +11,7 @@ import { createLog } from '../../../common/log/pino-logger.ts';
 import { presentedChain } from '../../../common/rpc/presented-chain.ts';
 import { noMetrics, type Metrics } from '../../../common/telemetry/metrics.ts';
 import { createPrometheusMetrics } from '../../../common/telemetry/prometheus.ts';
-import type { RpcChannel } from '../../../common/rpc/rpc-channel.ts';
+import type { RpcChannel } from '../../../common/rpc/client/rpc-channel.ts';
 import { agentService } from '../../../common/rpc/services/agent.ts';
 import {
   fleetService,

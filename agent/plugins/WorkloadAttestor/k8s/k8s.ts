@@ -5,7 +5,7 @@ import { SpiffeError } from '../../../../common/errors/spiffe-error.ts';
 import { inClusterAccess, type Environment } from '../../../../common/kube/cluster-access.ts';
 import { KubeClient } from '../../../../common/kube/kube-client.ts';
 import type { Logger } from '../../../../common/log/logger.ts';
-import { dialUnix } from '../../../../common/rpc/rpc-channel.ts';
+import { dialUnix } from '../../../../common/rpc/client/rpc-channel.ts';
 import type { Metrics } from '../../../../common/telemetry/metrics.ts';
 import { ApiWatchSource } from '../../../pods/api-watch-source.ts';
 import { KubeletClient } from '../../../pods/kubelet-client.ts';

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../../common/clock/clock.ts';
 import type { Logger } from '../../../../common/log/logger.ts';
-import { dialTls, type RpcChannel } from '../../../../common/rpc/rpc-channel.ts';
+import { dialTls, type RpcChannel } from '../../../../common/rpc/client/rpc-channel.ts';
 import { bundleService } from '../../../../common/rpc/services/bundle.ts';
 import { svidService } from '../../../../common/rpc/services/svid.ts';
 import type { JwtAuthority } from '../../../../common/spiffe/bundle.ts';

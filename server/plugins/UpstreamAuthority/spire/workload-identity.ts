@@ -3,7 +3,7 @@ import type { Clock } from '../../../../common/clock/clock.ts';
 import { SpiffeError } from '../../../../common/errors/spiffe-error.ts';
 import { runLoop } from '../../../../common/lifecycle/lifecycle.ts';
 import type { Logger } from '../../../../common/log/logger.ts';
-import { dialUnix } from '../../../../common/rpc/rpc-channel.ts';
+import { dialUnix } from '../../../../common/rpc/client/rpc-channel.ts';
 import { workloadService } from '../../../../common/rpc/services/workload.ts';
 import { keyPairFromPkcs8, type KeyPair } from '../../../../common/x509/keys.ts';
 import { splitDer } from '../../../../common/x509/split-der.ts';

@@ -1,8 +1,8 @@
-import type { ErrorCode } from '../errors/codes.ts';
-import { SpiffeError } from '../errors/spiffe-error.ts';
-import { noMetrics, type Metrics } from '../telemetry/metrics.ts';
-import type { AfterCall, Interceptor, LocalPeer, Peer } from './contract.ts';
-import type { RpcLimits } from './limits.ts';
+import type { ErrorCode } from '../../errors/codes.ts';
+import { SpiffeError } from '../../errors/spiffe-error.ts';
+import { noMetrics, type Metrics } from '../../telemetry/metrics.ts';
+import type { AfterCall, Interceptor, LocalPeer, Peer } from '../contract.ts';
+import type { RpcLimits } from '../limits.ts';
 
 /**
  * Bounds the calls that one peer has under way at once, streams among them: a local process, and its container or

@@ -6,12 +6,12 @@ import {
   type Server as TlsServer,
   type TLSSocket,
 } from 'node:tls';
-import type { Clock } from '../clock/clock.ts';
-import { SpiffeError } from '../errors/spiffe-error.ts';
+import type { Clock } from '../../clock/clock.ts';
+import { SpiffeError } from '../../errors/spiffe-error.ts';
 import { ConnectionRefused, type Connection, type Connections } from './connections.ts';
-import type { PeerIdentity } from './contract.ts';
-import { presentedChain } from './presented-chain.ts';
-import { hostAndPort } from '../text/host-port.ts';
+import type { PeerIdentity } from '../contract.ts';
+import { presentedChain } from '../presented-chain.ts';
+import { hostAndPort } from '../../text/host-port.ts';
 
 /** A certificate chain, leaf first, with its key (PKCS#8). Return the same object until it is rotated. */
 export interface TlsCredentials {

@@ -1,6 +1,6 @@
 import { status as grpcStatus, type ClientDuplexStream, type StatusObject } from '@grpc/grpc-js';
-import type { ClientStream } from './contract.ts';
-import { readMessages } from './message-reader.ts';
+import type { ClientStream } from '../contract.ts';
+import { readMessages } from '../message-reader.ts';
 import { rpcErrorFrom, type ConnectFault } from './rpc-error.ts';
 
 /** Wraps a call of grpc-js; `signal` cancels it. */

@@ -1,11 +1,11 @@
 import type { Socket } from 'node:net';
-import { messageOf } from '../errors/spiffe-error.ts';
-import type { Logger } from '../log/logger.ts';
-import { noMetrics, type Metrics } from '../telemetry/metrics.ts';
-import { addressKey } from '../text/address-key.ts';
+import { messageOf } from '../../errors/spiffe-error.ts';
+import type { Logger } from '../../log/logger.ts';
+import { noMetrics, type Metrics } from '../../telemetry/metrics.ts';
+import { addressKey } from '../../text/address-key.ts';
 import { change, processOf, shareOf } from './call-limits.ts';
-import type { LocalPeer, Peer } from './contract.ts';
-import type { RpcLimits } from './limits.ts';
+import type { LocalPeer, Peer } from '../contract.ts';
+import type { RpcLimits } from '../limits.ts';
 import { Strangers } from './strangers.ts';
 
 export interface Connection {

@@ -12,16 +12,16 @@ import {
 import { connect, Server } from 'node:net';
 import { dirname, join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { temporaryFolder } from '../../testkit/suites/transport-parts.ts';
-import { FakeClock } from '../../testkit/fake-clock.ts';
-import { silentLogger, type LogFields, type Logger } from '../log/logger.ts';
-import type { PeerTracker } from '../peertracker/peer-tracker.ts';
-import { createPeerTracker } from '../peertracker/peer-tracker.ts';
-import { SpiffeError } from '../errors/spiffe-error.ts';
-import { dialUnix } from './rpc-channel.ts';
+import { temporaryFolder } from '../../../testkit/suites/transport-parts.ts';
+import { FakeClock } from '../../../testkit/fake-clock.ts';
+import { silentLogger, type LogFields, type Logger } from '../../log/logger.ts';
+import type { PeerTracker } from '../../peertracker/peer-tracker.ts';
+import { createPeerTracker } from '../../peertracker/peer-tracker.ts';
+import { SpiffeError } from '../../errors/spiffe-error.ts';
+import { dialUnix } from '../client/rpc-channel.ts';
 import { createRpcServer } from './rpc-server.ts';
-import { serveUnary } from './serve.ts';
-import { rawCodec, unary } from './services/method.ts';
+import { serveUnary } from '../serve.ts';
+import { rawCodec, unary } from '../services/method.ts';
 
 const ask = unary('test.Test/Ask', rawCodec, rawCodec);
 const trackPeers = createPeerTracker();

@@ -1,5 +1,5 @@
 import type { Metadata as GrpcMetadata } from '@grpc/grpc-js';
-import type { SpiffeError } from '../errors/spiffe-error.ts';
+import type { SpiffeError } from '../../errors/spiffe-error.ts';
 import type {
   AfterCall,
   InterceptedCall,
@@ -7,7 +7,7 @@ import type {
   Metadata,
   MethodKind,
   Peer,
-} from './contract.ts';
+} from '../contract.ts';
 
 /** A call under way, with the switch that ends it. */
 export interface ServedCall extends InterceptedCall {

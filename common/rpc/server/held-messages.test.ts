@@ -13,10 +13,10 @@ import {
   serveForTest,
   signalOf,
   textOf,
-} from '../../testkit/suites/transport-parts.ts';
-import { dialTls, dialUnix } from './rpc-channel.ts';
+} from '../../../testkit/suites/transport-parts.ts';
+import { dialTls, dialUnix } from '../client/rpc-channel.ts';
 import { createRpcServer } from './rpc-server.ts';
-import { serveStream } from './serve.ts';
+import { serveStream } from '../serve.ts';
 
 const grpcJs = { createServer: createRpcServer, dialUnix, dialTls };
 const megabyte = 1024 * 1024;

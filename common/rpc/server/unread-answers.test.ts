@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RecordedMetrics } from '../../testkit/envoy-service.ts';
-import { parseSpiffeId } from '../spiffe/spiffe-id.ts';
-import type { Peer } from './contract.ts';
+import { RecordedMetrics } from '../../../testkit/envoy-service.ts';
+import { parseSpiffeId } from '../../spiffe/spiffe-id.ts';
+import type { Peer } from '../contract.ts';
 import { UnreadAnswers } from './unread-answers.ts';
 
 const closed = new AbortController().signal;

@@ -1,10 +1,10 @@
 import { chmodSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
-import { SpiffeError } from '../errors/spiffe-error.ts';
-import { makeFolder } from '../files/make-folder.ts';
-import { withFileMode } from '../lifecycle/umask.ts';
-import type { PeerTracker } from '../peertracker/peer-tracker.ts';
+import { SpiffeError } from '../../errors/spiffe-error.ts';
+import { makeFolder } from '../../files/make-folder.ts';
+import { withFileMode } from '../../lifecycle/umask.ts';
+import type { PeerTracker } from '../../peertracker/peer-tracker.ts';
 import type { Connections } from './connections.ts';
 import { freeSocketPath } from './socket-file.ts';
 

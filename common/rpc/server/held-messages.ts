@@ -1,5 +1,5 @@
 import type { Http2Session, ServerHttp2Stream } from 'node:http2';
-import type { HeldBytes } from './http2/held-bytes.ts';
+import type { HeldBytes } from '../http2/held-bytes.ts';
 
 /** Counts of one server, and what happens to a connection that holds too much. */
 interface HeldMessagesOptions {

@@ -1,6 +1,6 @@
-import type { Clock } from '../clock/clock.ts';
-import { addressKey } from '../text/address-key.ts';
-import type { RpcLimits } from './limits.ts';
+import type { Clock } from '../../clock/clock.ts';
+import { addressKey } from '../../text/address-key.ts';
+import type { RpcLimits } from '../limits.ts';
 
 /**
  * How many TLS handshakes an address may still begin: an IPv4 address, or an IPv6 /64. A handshake costs us a

@@ -1,9 +1,9 @@
-import { descriptorFiles } from '../../proto/gen/descriptors.js';
-import type { grpc } from '../../proto/gen/grpc-reflection.js';
-import type { Init, Method, ServedMethod } from './contract.ts';
-import { serveStream } from './serve.ts';
-import { reflectionV1AlphaService } from './services/reflection-v1alpha.ts';
-import { reflectionService } from './services/reflection.ts';
+import { descriptorFiles } from '../../../proto/gen/descriptors.js';
+import type { grpc } from '../../../proto/gen/grpc-reflection.js';
+import type { Init, Method, ServedMethod } from '../contract.ts';
+import { serveStream } from '../serve.ts';
+import { reflectionV1AlphaService } from '../services/reflection-v1alpha.ts';
+import { reflectionService } from '../services/reflection.ts';
 
 /** The fields alone: the messages of v1 and v1alpha are the same but for their package. */
 type Fields<T> = { [Name in keyof T]: T[Name] };

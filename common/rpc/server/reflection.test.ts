@@ -5,18 +5,18 @@ import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import protobuf from 'protobufjs';
 import descriptor from 'protobufjs/ext/descriptor/index.js';
-import type { Init, ServedMethod } from './contract.ts';
-import type { grpc } from '../../proto/gen/grpc-reflection.js';
-import { systemClock } from '../clock/clock.ts';
-import { silentLogger } from '../log/logger.ts';
-import { createPeerTracker } from '../peertracker/peer-tracker.ts';
+import type { Init, ServedMethod } from '../contract.ts';
+import type { grpc } from '../../../proto/gen/grpc-reflection.js';
+import { systemClock } from '../../clock/clock.ts';
+import { silentLogger } from '../../log/logger.ts';
+import { createPeerTracker } from '../../peertracker/peer-tracker.ts';
 import { createReflection } from './reflection.ts';
-import { dialUnix } from './rpc-channel.ts';
+import { dialUnix } from '../client/rpc-channel.ts';
 import { createRpcServer } from './rpc-server.ts';
-import { healthService } from './services/health.ts';
-import { reflectionV1AlphaService } from './services/reflection-v1alpha.ts';
-import { reflectionService } from './services/reflection.ts';
-import { workloadService } from './services/workload.ts';
+import { healthService } from '../services/health.ts';
+import { reflectionV1AlphaService } from '../services/reflection-v1alpha.ts';
+import { reflectionService } from '../services/reflection.ts';
+import { workloadService } from '../services/workload.ts';
 
 type Request = Init<grpc.reflection.v1.ServerReflectionRequest>;
 /** The fields alone: those of v1 and v1alpha are the same. */
@@ -90,7 +90,7 @@ test('a described service is what its .proto file says', async (t) => {
   const [answer] = await ask(t, [{ file_by_filename: 'spiffe/workload/workload.proto' }]);
   const [file] = filesOf(answer);
   const source = new protobuf.Root();
-  source.resolvePath = (_, target) => join(import.meta.dirname, '../../proto', target);
+  source.resolvePath = (_, target) => join(import.meta.dirname, '../../../proto', target);
   await source.load('spiffe/workload/workload.proto', { keepCase: true });
   const wanted = source.lookupType('X509SVIDResponse');
   const messages = file?.['messageType'] as { name: string; field: Record<string, unknown>[] }[];

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FakeClock } from '../../testkit/fake-clock.ts';
+import { FakeClock } from '../../../testkit/fake-clock.ts';
 import { HandshakeBudget } from './handshake-budget.ts';
-import { defaultLimits } from './limits.ts';
+import { defaultLimits } from '../limits.ts';
 
 const few = { handshakesBurst: 3, handshakesPerSecond: 2 };
 

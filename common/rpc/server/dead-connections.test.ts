@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HangingProxy } from '../../testkit/hanging-proxy.ts';
-import { ask, chat } from '../../testkit/suites/transport-parts.ts';
-import { serveTls } from '../../testkit/suites/transport-tls-parts.ts';
-import { dialTls, dialUnix } from './rpc-channel.ts';
+import { HangingProxy } from '../../../testkit/hanging-proxy.ts';
+import { ask, chat } from '../../../testkit/suites/transport-parts.ts';
+import { serveTls } from '../../../testkit/suites/transport-tls-parts.ts';
+import { dialTls, dialUnix } from '../client/rpc-channel.ts';
 import { createRpcServer } from './rpc-server.ts';
 
 const ping = Buffer.from('ping');

@@ -1,11 +1,11 @@
 import { isIP, type Socket } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
 import { CallCredentials, ChannelCredentials, type experimental } from '@grpc/grpc-js';
-import type { Clock } from '../clock/clock.ts';
-import { SpiffeError } from '../errors/spiffe-error.ts';
-import { presentedChain } from './presented-chain.ts';
+import type { Clock } from '../../clock/clock.ts';
+import { SpiffeError } from '../../errors/spiffe-error.ts';
+import { presentedChain } from '../presented-chain.ts';
 import type { ConnectFault } from './rpc-error.ts';
-import type { TlsCredentials } from './tls-listener.ts';
+import type { TlsCredentials } from '../server/tls-listener.ts';
 
 /** Checks the chain that a server presented, leaf first; throws when it is not the one we mean. */
 export type VerifyServer = (chainDer: readonly Uint8Array[]) => void;

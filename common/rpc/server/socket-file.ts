@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { linkSync, lstatSync, renameSync, rmSync, type BigIntStats } from 'node:fs';
 import { connect } from 'node:net';
-import { SpiffeError } from '../errors/spiffe-error.ts';
+import { SpiffeError } from '../../errors/spiffe-error.ts';
 
 /**
  * Makes a path free for a Unix socket: what a dead process left over is removed. `name` is what errors call it.

@@ -9,14 +9,14 @@ import {
   type ServerWritableStream,
   type UntypedHandleCall,
 } from '@grpc/grpc-js';
-import type { Clock } from '../clock/clock.ts';
-import { SpiffeError } from '../errors/spiffe-error.ts';
-import type { Logger } from '../log/logger.ts';
-import type { Interceptor, MessageReceiver, Method, Peer, ServedMethod } from './contract.ts';
-import { EncodedParts } from './encoded-parts.ts';
-import { readOneAhead, streamOf } from './grpc-internals.ts';
-import { statusOf, type WireStatus } from './grpc-status.ts';
-import { handOn, readMessages } from './message-reader.ts';
+import type { Clock } from '../../clock/clock.ts';
+import { SpiffeError } from '../../errors/spiffe-error.ts';
+import type { Logger } from '../../log/logger.ts';
+import type { Interceptor, MessageReceiver, Method, Peer, ServedMethod } from '../contract.ts';
+import { EncodedParts } from '../encoded-parts.ts';
+import { readOneAhead, streamOf } from '../grpc-internals.ts';
+import { statusOf, type WireStatus } from '../grpc-status.ts';
+import { handOn, readMessages } from '../message-reader.ts';
 import { createServedCall, intercept, type CallObserver, type ServedCall } from './served-call.ts';
 
 /** What the handlers of one server share. */

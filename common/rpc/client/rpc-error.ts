@@ -1,7 +1,7 @@
 import type { Metadata } from '@grpc/grpc-js';
-import type { ErrorCode, GrpcStatusName } from '../errors/codes.ts';
-import { SpiffeError } from '../errors/spiffe-error.ts';
-import { findRefusal, statusName, type AgentRefusal } from './grpc-status.ts';
+import type { ErrorCode, GrpcStatusName } from '../../errors/codes.ts';
+import { SpiffeError } from '../../errors/spiffe-error.ts';
+import { findRefusal, statusName, type AgentRefusal } from '../grpc-status.ts';
 
 /**
  * A call that failed. `code` is the most exact one known: the reason for which the server refused the

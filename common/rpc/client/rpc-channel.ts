@@ -6,15 +6,15 @@ import {
   type CallOptions as GrpcCallOptions,
   type ClientOptions,
 } from '@grpc/grpc-js';
-import { systemClock, type Clock } from '../clock/clock.ts';
+import { systemClock, type Clock } from '../../clock/clock.ts';
 import { clientStreamOf } from './client-stream.ts';
-import type { CallOptions, Channel, ClientStream, Encoded, Init, Method } from './contract.ts';
-import { silenceGrpc } from './grpc-internals.ts';
-import { defaultLimits } from './limits.ts';
+import type { CallOptions, Channel, ClientStream, Encoded, Init, Method } from '../contract.ts';
+import { silenceGrpc } from '../grpc-internals.ts';
+import { defaultLimits } from '../limits.ts';
 import { rpcErrorFrom, type ConnectFault } from './rpc-error.ts';
 import { TlsChannelCredentials, type VerifyServer } from './tls-channel-credentials.ts';
-import type { TlsCredentials } from './tls-listener.ts';
-import { hostAndPort } from '../text/host-port.ts';
+import type { TlsCredentials } from '../server/tls-listener.ts';
+import { hostAndPort } from '../../text/host-port.ts';
 
 /** A channel that can be told that its credentials have changed. */
 export interface RpcChannel extends Channel {

@@ -1,8 +1,8 @@
-import { SpiffeError } from '../errors/spiffe-error.ts';
-import { noMetrics, type Metrics } from '../telemetry/metrics.ts';
+import { SpiffeError } from '../../errors/spiffe-error.ts';
+import { noMetrics, type Metrics } from '../../telemetry/metrics.ts';
 import { change } from './call-limits.ts';
-import type { Peer } from './contract.ts';
-import type { RpcLimits } from './limits.ts';
+import type { Peer } from '../contract.ts';
+import type { RpcLimits } from '../limits.ts';
 
 /**
  * Bounds what waits, over TLS, for readers that take their time: the bytes of answers to one SPIFFE ID on all its
