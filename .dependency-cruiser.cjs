@@ -88,7 +88,7 @@ module.exports = {
     {
       name: 'one-door-native',
       severity: 'error',
-      from: { pathNot: ['^common/peertracker/', '^node_modules'] },
+      from: { pathNot: ['^common/native/', '^node_modules'] },
       to: { path: 'node_modules/koffi/' },
     },
     {

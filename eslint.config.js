@@ -9,7 +9,7 @@ const bans = {
     { name: 'setTimeout', message: timeRoom },
     { name: 'setInterval', message: timeRoom },
     { name: 'console', message: 'programs log through common/log and print through common/cli' },
-    { name: 'process', message: 'the process belongs to program.ts and common/lifecycle' },
+    { name: 'process', message: 'the process belongs to program.ts and common/process' },
   ],
   'no-restricted-properties': [
     'error',
@@ -85,7 +85,7 @@ export default tseslint.config(
   {
     files: [
       '*/{main,program}.ts',
-      'common/lifecycle/**',
+      'common/{lifecycle,process}/**',
       'common/cli/**',
       'scripts/**',
       'simulation/**',

@@ -1,4 +1,4 @@
 #!/usr/bin/env node
-import { startOnNewNode } from '../common/lifecycle/node-version.ts';
+import { startOnNewNode } from '../common/process/node-version.ts';
 
 startOnNewNode('sigil-agent', () => import('./program.ts'));

@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
-import { endWithReader } from '../common/lifecycle/broken-pipe.ts';
-import { enablePrivateCompileCache } from '../common/lifecycle/compile-cache.ts';
-import { ownSignals } from '../common/lifecycle/own-signals.ts';
+import { endWithReader } from '../common/process/broken-pipe.ts';
+import { enablePrivateCompileCache } from '../common/process/compile-cache.ts';
+import { ownSignals } from '../common/process/own-signals.ts';
 
 ownSignals(process);
 

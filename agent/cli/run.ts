@@ -1,7 +1,7 @@
 import { defineCommand, type Command } from '../../common/cli/command.ts';
 import { runProgram, type Program } from '../../common/cli/run-program.ts';
-import { findOpenMemory } from '../../common/lifecycle/debug-doors.ts';
-import { forbidCoreDumps } from '../../common/peertracker/core-dumps.ts';
+import { findOpenMemory } from '../../common/process/debug-doors.ts';
+import { forbidCoreDumps } from '../../common/native/core-dumps.ts';
 import { findLogLevel, type LogSink } from '../../common/log/pino-logger.ts';
 import { startAgent } from '../agent.ts';
 import { configFlags, loadConfig } from './config-flags.ts';

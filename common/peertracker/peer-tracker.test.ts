@@ -5,7 +5,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { loadNativePeerCalls, type NativePeerCalls } from './native.ts';
+import { loadNativePeerCalls, type NativePeerCalls } from '../native/peer-syscalls.ts';
 import { createCallerReader, createPeerTracker } from './peer-tracker.ts';
 
 const enosys = { errno: 38 };

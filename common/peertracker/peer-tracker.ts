@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { SpiffeError } from '../errors/spiffe-error.ts';
-import { loadNativePeerCalls, type NativePeerCalls } from './native.ts';
+import { loadNativePeerCalls, type NativePeerCalls } from '../native/peer-syscalls.ts';
 
 /** The process that connected to a Unix socket; the kernel vouches for the numbers. */
 interface TrackedProcess {

@@ -1,4 +1,4 @@
-import { openFileLimit } from '../../lifecycle/open-files.ts';
+import { openFileLimit } from '../../process/open-files.ts';
 
 /**
  * How many connections there may be: `wanted`, or what the descriptors allow, of which each connection may

@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { SpiffeError } from '../../errors/spiffe-error.ts';
 import { makeFolder } from '../../files/make-folder.ts';
-import { withFileMode } from '../../lifecycle/umask.ts';
+import { withFileMode } from '../../process/umask.ts';
 import type { PeerTracker } from '../../peertracker/peer-tracker.ts';
 import type { Connections } from './connections.ts';
 import { freeSocketPath } from './socket-file.ts';

@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import { replaceProcess } from '../peertracker/replace-process.ts';
+import { replaceProcess } from '../native/replace-process.ts';
 
 /** The least version that runs us, as `engines` in package.json says. */
 const leastNode = [24, 15] as const;
