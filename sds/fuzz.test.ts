@@ -19,7 +19,7 @@ import { OfferCache } from './offer.ts';
 import { decodeDeltaRequest, decodeDiscoveryRequest } from './request.ts';
 import { SecretStore } from './secrets.ts';
 import { initialSotwState, type SotwEvent } from './sotw-model.ts';
-import { stepSotw } from './stream-state.ts';
+import { stepSotw } from './sotw-state.ts';
 import type { Subscription } from './subscription.ts';
 
 /** Mulberry32: the same sequence for the same seed, everywhere. */

@@ -14,7 +14,7 @@ import {
   type SotwState,
 } from './sotw-model.ts';
 import type { StreamMachine } from './stream-machine.ts';
-import { sotwWakeMs, stepSotw } from './stream-state.ts';
+import { sotwWakeMs, stepSotw } from './sotw-state.ts';
 
 /** State of the world: StreamSecrets. */
 export const sotwMachine: StreamMachine<SotwState, SotwEvent, SotwResponse> = {

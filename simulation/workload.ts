@@ -1,7 +1,7 @@
 import type { CallOptions, LocalPeer, Method } from '../common/rpc/contract.ts';
 import { workloadService } from '../common/rpc/services/workload.ts';
 import type { Selector } from '../common/spiffe/selector.ts';
-import { splitCertificates } from '../agent/client/split-certificates.ts';
+import { splitCertificates } from '../agent/workload-client/split-certificates.ts';
 import { callOnce, failure, openCall, type Endpoint, type Link } from './calls.ts';
 import type { Universe } from './universe.ts';
 

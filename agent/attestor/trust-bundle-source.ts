@@ -8,7 +8,7 @@ import { parseCertificate } from '../../common/x509/certificate.ts';
 import { parseBundleDocument } from '../../common/x509/bundle-document.ts';
 import { certificatesFromPem } from '../../common/x509/pem.ts';
 import { systemRoots } from '../../common/x509/system-roots.ts';
-import { fetchForeignBundle } from '../client/workload-api.ts';
+import { fetchForeignBundle } from '../workload-client/workload-client.ts';
 import { getOverUnix } from './unix-http.ts';
 
 export type TrustBundleFormat = 'pem' | 'spiffe';

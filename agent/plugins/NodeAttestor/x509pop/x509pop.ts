@@ -10,7 +10,7 @@ import { certificatesFromPem } from '../../../../common/x509/pem.ts';
 import { answerPopChallenge } from '../../../../common/x509/proof-of-possession.ts';
 import type { NodeAttestor } from '../../../attestor/node-attestor.ts';
 import { unixPathOf } from '../../../../common/text/unix-address.ts';
-import { fetchForeignSvid } from '../../../client/workload-api.ts';
+import { fetchForeignSvid } from '../../../workload-client/workload-client.ts';
 
 const schema = z
   .strictObject({

@@ -15,7 +15,7 @@ import {
   type SotwResponse,
   type SotwState,
 } from './sotw-model.ts';
-import { sotwWakeMs, stepSotw } from './stream-state.ts';
+import { sotwWakeMs, stepSotw } from './sotw-state.ts';
 
 /** Runs the machine by hand: every response is taken by the transport at once unless told otherwise. */
 class Script {
