@@ -44,7 +44,7 @@ module.exports = {
       name: 'domain-is-proto-free',
       severity: 'error',
       from: {
-        path: '^(common/(spiffe|x509|catalog|clock|errors)|agent/manager|server/(ca|registration|datastore))/',
+        path: '^(common/(spiffe|x509|catalog|clock|errors)|agent/manager|server/(ca|registration|datastore|memory))/',
         pathNot: test,
       },
       to: { path: '^proto/gen/' },

@@ -6,7 +6,7 @@ import { CaSigner } from './ca/ca-signer.ts';
 import { ServerSvidRotator } from './ca/server-svid.ts';
 import type { PreparedPlugins } from './catalog/catalog.ts';
 import type { ServerConfig } from './config.ts';
-import type { Memory } from './memory.ts';
+import type { Memory } from './memory/memory.ts';
 
 /** What signs. */
 export interface Authority {

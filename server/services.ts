@@ -17,7 +17,7 @@ import { DriftWatch } from './enrollment/drift-watch.ts';
 import { EnrollmentGate } from './enrollment/gate.ts';
 import { Profiles } from './enrollment/profiles.ts';
 import { ReviewerFiles } from './fleet/reviewer-files.ts';
-import type { Memory } from './memory.ts';
+import type { Memory } from './memory/memory.ts';
 import type { PruningTask } from './pruning.ts';
 import { createRefresher } from './federation/federation.ts';
 import type { BundleRefresher } from './federation/bundle-refresher.ts';

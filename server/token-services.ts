@@ -7,7 +7,7 @@ import { PepperRing } from './enrollment/tokens/pepper-ring.ts';
 import { checkPepper } from './enrollment/tokens/pepper-status.ts';
 import { nodeBindings } from './fleet/node-binding.ts';
 import { NodeTokens } from './fleet/node-tokens.ts';
-import type { Memory } from './memory.ts';
+import type { Memory } from './memory/memory.ts';
 
 /** What a pepper makes possible. */
 export interface TokenServices {

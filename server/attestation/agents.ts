@@ -4,7 +4,7 @@ import type { Logger } from '../../common/log/logger.ts';
 import type { Selector } from '../../common/spiffe/selector.ts';
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { Agent, AgentPruning } from '../datastore/datastore.ts';
-import type { AgentIndex } from './agent-index.ts';
+import type { AgentIndex } from '../memory/agent-index.ts';
 import { provenKey, type AgentSigner, type AgentSvid } from './attestation.ts';
 
 /** What the server remembers of agents; the datastore does. */

@@ -5,7 +5,7 @@ import type { Gauge, Metrics } from '../../common/telemetry/metrics.ts';
 import type { EnrolledClusters } from './clusters.ts';
 import { findDrift, type Drift, type EnrolledAgent } from './drift.ts';
 import type { AgentEnrollment } from './profile.ts';
-import type { ProfileIndex } from './profile-index.ts';
+import type { ProfileIndex } from '../memory/profile-index.ts';
 
 interface DriftWatchOptions {
   readonly profiles: ProfileIndex;

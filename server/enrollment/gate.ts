@@ -14,7 +14,7 @@ import { Decisions } from './decisions.ts';
 import { auditOf, claimOf, evidenceOf, fieldsOf, type Passed, type Reading } from './claim.ts';
 import { findActive } from './node-holders.ts';
 import { digestText, isReady, missingFrom, type EnrollmentProfile } from './profile.ts';
-import type { ProfileIndex } from './profile-index.ts';
+import type { ProfileIndex } from '../memory/profile-index.ts';
 import { EnrollmentRefusal } from './refusal.ts';
 import { RefusalLimit } from './refusal-limit.ts';
 import { RefusalMemory } from './refusal-memory.ts';

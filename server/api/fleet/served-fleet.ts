@@ -4,7 +4,7 @@ import type { TrustDomain } from '../../../common/spiffe/trust-domain.ts';
 import type { AuditLog } from '../../authorization/audit.ts';
 import type { Datastore } from '../../datastore/datastore.ts';
 import type { EnrolledClusters } from '../../enrollment/clusters.ts';
-import type { ProfileIndex } from '../../enrollment/profile-index.ts';
+import type { ProfileIndex } from '../../memory/profile-index.ts';
 import { checkTokenProfile } from '../../enrollment/token-profile.ts';
 import type { FleetConfig } from '../../fleet/fleet-config.ts';
 import type { ReviewerFiles } from '../../fleet/reviewer-files.ts';

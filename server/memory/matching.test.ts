@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Selector } from '../../../common/spiffe/selector.ts';
-import type { SpiffeId } from '../../../common/spiffe/spiffe-id.ts';
-import type { TrustDomain } from '../../../common/spiffe/trust-domain.ts';
-import { memoryDatastore } from '../../../testkit/memory-datastore.ts';
-import { seededRandom } from '../../../testkit/random.ts';
-import { bundleOf, entryOf } from '../../../testkit/registration.ts';
-import type { AgentFilter, EntryFilter, SetFilter } from '../datastore.ts';
+import type { Selector } from '../../common/spiffe/selector.ts';
+import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
+import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
+import { memoryDatastore } from '../../testkit/memory-datastore.ts';
+import { seededRandom } from '../../testkit/random.ts';
+import { bundleOf, entryOf } from '../../testkit/registration.ts';
+import type { AgentFilter, EntryFilter, SetFilter } from '../datastore/datastore.ts';
 import { agentMatcher, entryMatcher } from './matching.ts';
 
 const everything = { size: 1000, token: '' };

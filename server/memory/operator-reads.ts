@@ -1,14 +1,14 @@
-import type { Clock } from '../common/clock/clock.ts';
-import type { Logger } from '../common/log/logger.ts';
-import type { Metrics } from '../common/telemetry/metrics.ts';
-import type { Bundle } from '../common/spiffe/bundle.ts';
-import type { FederationRelationship } from '../common/spiffe/federation-relationship.ts';
-import type { RegistrationEntry } from '../common/spiffe/registration-entry.ts';
-import type { SpiffeId } from '../common/spiffe/spiffe-id.ts';
-import type { TrustDomain } from '../common/spiffe/trust-domain.ts';
-import type { Agent, AgentFilter, EntryFilter, PageRequest } from './datastore/datastore.ts';
-import { agentMatcher, entryMatcher } from './datastore/remembered/matching.ts';
-import { RememberedReads, type OutageOptions, type Reads } from './datastore/remembered/reads.ts';
+import type { Clock } from '../../common/clock/clock.ts';
+import type { Logger } from '../../common/log/logger.ts';
+import type { Metrics } from '../../common/telemetry/metrics.ts';
+import type { Bundle } from '../../common/spiffe/bundle.ts';
+import type { FederationRelationship } from '../../common/spiffe/federation-relationship.ts';
+import type { RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
+import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
+import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
+import type { Agent, AgentFilter, EntryFilter, PageRequest } from '../datastore/datastore.ts';
+import { agentMatcher, entryMatcher } from './matching.ts';
+import { RememberedReads, type OutageOptions, type Reads } from './remembered-reads.ts';
 import type { Memory } from './memory.ts';
 
 /** What operators read also while the datastore is away. */

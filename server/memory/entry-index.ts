@@ -7,7 +7,7 @@ import {
   type AuthorizedSet,
   type EntryRoots,
   type Walked,
-} from './authorized-entries.ts';
+} from '../registration/authorized-entries.ts';
 import { EntryGroups } from './entry-groups.ts';
 
 type Entries = Map<string, RegistrationEntry>;

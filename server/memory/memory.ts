@@ -1,26 +1,26 @@
-import type { RuntimeHost } from '../common/catalog/prepare-plugins.ts';
-import type { Clock } from '../common/clock/clock.ts';
-import { formatDuration } from '../common/config/duration.ts';
-import { hasCode, SpiffeError } from '../common/errors/spiffe-error.ts';
-import type { Lifecycle } from '../common/lifecycle/lifecycle.ts';
-import type { Logger } from '../common/log/logger.ts';
-import type { Bundle } from '../common/spiffe/bundle.ts';
-import type { FederationRelationship } from '../common/spiffe/federation-relationship.ts';
-import { trustDomainOf } from '../common/spiffe/spiffe-id.ts';
-import type { TrustDomain } from '../common/spiffe/trust-domain.ts';
-import type { Metrics } from '../common/telemetry/metrics.ts';
-import { WatchHub } from './api/watch/watch-hub.ts';
-import { agentMirror, type AgentIndex } from './attestation/agent-index.ts';
-import type { PreparedPlugins } from './catalog/catalog.ts';
-import type { ServerConfig } from './config.ts';
-import type { Datastore } from './datastore/datastore.ts';
+import type { RuntimeHost } from '../../common/catalog/prepare-plugins.ts';
+import type { Clock } from '../../common/clock/clock.ts';
+import { formatDuration } from '../../common/config/duration.ts';
+import { hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
+import type { Lifecycle } from '../../common/lifecycle/lifecycle.ts';
+import type { Logger } from '../../common/log/logger.ts';
+import type { Bundle } from '../../common/spiffe/bundle.ts';
+import type { FederationRelationship } from '../../common/spiffe/federation-relationship.ts';
+import { trustDomainOf } from '../../common/spiffe/spiffe-id.ts';
+import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
+import type { Metrics } from '../../common/telemetry/metrics.ts';
+import { WatchHub } from '../api/watch/watch-hub.ts';
+import { agentMirror, type AgentIndex } from './agent-index.ts';
+import type { PreparedPlugins } from '../catalog/catalog.ts';
+import type { ServerConfig } from '../config.ts';
+import type { Datastore } from '../datastore/datastore.ts';
 import { DatastoreContact } from './datastore-contact.ts';
-import { EnrolledClusters } from './enrollment/clusters.ts';
-import { CredentialBindings } from './enrollment/credential-binding.ts';
-import { ProfileIndex, profileMirror } from './enrollment/profile-index.ts';
-import { ChangeFollower } from './registration/change-follower.ts';
-import { EntryIndex } from './registration/entry-index.ts';
-import { entryMirror, notifying, observed, trustDomainMirror } from './registration/mirrors.ts';
+import { EnrolledClusters } from '../enrollment/clusters.ts';
+import { CredentialBindings } from '../enrollment/credential-binding.ts';
+import { ProfileIndex, profileMirror } from './profile-index.ts';
+import { ChangeFollower } from './change-follower.ts';
+import { EntryIndex } from './entry-index.ts';
+import { entryMirror, notifying, observed, trustDomainMirror } from './mirrors.ts';
 
 /** The datastore and what mirrors it. */
 export interface Memory {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
-import { silentLogger } from '../../../common/log/logger.ts';
-import { FakeClock } from '../../../testkit/fake-clock.ts';
-import { RememberedReads, type Reads } from './reads.ts';
+import { SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { silentLogger } from '../../common/log/logger.ts';
+import { FakeClock } from '../../testkit/fake-clock.ts';
+import { RememberedReads, type Reads } from './remembered-reads.ts';
 
 const all = { size: 2, token: '' };
 const away = new SpiffeError('STORAGE_UNAVAILABLE', 'database is not reachable');

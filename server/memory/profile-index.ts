@@ -1,6 +1,6 @@
-import type { Mirror } from '../registration/change-follower.ts';
-import { eachPage } from '../registration/mirrors.ts';
-import type { EnrollmentProfile } from './profile.ts';
+import type { Mirror } from './change-follower.ts';
+import { eachPage } from './mirrors.ts';
+import type { EnrollmentProfile } from '../enrollment/profile.ts';
 
 interface ProfileReader {
   find(name: string): Promise<readonly EnrollmentProfile[]>;

@@ -1,7 +1,7 @@
-import type { Clock } from '../common/clock/clock.ts';
-import { messageOf } from '../common/errors/spiffe-error.ts';
-import type { Logger } from '../common/log/logger.ts';
-import type { Gauge, Metrics } from '../common/telemetry/metrics.ts';
+import type { Clock } from '../../common/clock/clock.ts';
+import { messageOf } from '../../common/errors/spiffe-error.ts';
+import type { Logger } from '../../common/log/logger.ts';
+import type { Gauge, Metrics } from '../../common/telemetry/metrics.ts';
 
 interface ContactOptions {
   readonly clock: Clock;

@@ -1,10 +1,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { Clock } from '../../../common/clock/clock.ts';
-import { hasCode, SpiffeError } from '../../../common/errors/spiffe-error.ts';
-import type { Logger } from '../../../common/log/logger.ts';
-import type { Counter } from '../../../common/telemetry/metrics.ts';
-import { longestPage } from '../page-tokens.ts';
-import type { Page, PageRequest } from '../records.ts';
+import type { Clock } from '../../common/clock/clock.ts';
+import { hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
+import type { Logger } from '../../common/log/logger.ts';
+import type { Counter } from '../../common/telemetry/metrics.ts';
+import { longestPage } from '../datastore/page-tokens.ts';
+import type { Page, PageRequest } from '../datastore/records.ts';
 
 /** What operators read of one kind of stored things. */
 export interface Reads<Key, T, Filter> {

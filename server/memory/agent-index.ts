@@ -1,7 +1,7 @@
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { Agent, AgentFilter, Page, PageRequest } from '../datastore/datastore.ts';
-import type { Mirror } from '../registration/change-follower.ts';
-import { eachPage } from '../registration/mirrors.ts';
+import type { Mirror } from './change-follower.ts';
+import { eachPage } from './mirrors.ts';
 
 /** All agents in memory, so that a call of an agent costs no query. */
 export type AgentIndex = Map<SpiffeId, Agent>;
