@@ -24,7 +24,7 @@ const ratelimitSchema = z.strictObject({
   signing: z.boolean().default(true),
 });
 
-/** Ours: enrolment profiles, see docs/enrolment.md. */
+/** Ours: enrollment profiles, see docs/enrollment.md. */
 const enrollmentSchema = z.strictObject({
   production: z.boolean().default(false),
   api_audiences: z.array(z.string().min(1)).default([]),

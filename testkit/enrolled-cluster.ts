@@ -23,7 +23,7 @@ export const agentSpecMessage = {
   container: 'agent',
 };
 
-/** A cluster `prod` as an API server tells of it, whose agents enrol by the profile `agents`. */
+/** A cluster `prod` as an API server tells of it, whose agents enroll by the profile `agents`. */
 export interface FakeCluster {
   readonly api: FakeKubeApi;
   /** What the reviewer opens the API with. */
@@ -65,7 +65,7 @@ export async function bindAgents(admin: RpcChannel): Promise<void> {
 }
 
 /** Attests as the agent of a pod does. */
-export function enrol(server: Pick<TestServer, 'dial'>, token: string): Promise<ClientIdentity> {
+export function enroll(server: Pick<TestServer, 'dial'>, token: string): Promise<ClientIdentity> {
   return attestWith(server, 'k8s_psat', JSON.stringify({ cluster: 'prod', token }));
 }
 

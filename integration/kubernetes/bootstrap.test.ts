@@ -1,4 +1,4 @@
-// Bootstrap tokens under an enrolment profile: real agents, ours and SPIRE's, against a real API server.
+// Bootstrap tokens under an enrollment profile: real agents, ours and SPIRE's, against a real API server.
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -132,7 +132,7 @@ suite('bootstrap tokens under a profile', { skip: reasonToSkip(), timeout: 1_200
   const hears = (agent: RunningAgent, text: string) =>
     eventually(`the agent hears ${text}`, () => when(agent.process.output.includes(text)));
 
-  test('ENR-1 a cluster token for two enrols an agent of ours and a real spire-agent, and refuses a third', async () => {
+  test('ENR-1 a cluster token for two enrolls an agent of ours and a real spire-agent, and refuses a third', async () => {
     const made = await clusterToken();
     const [first, theirs] = [agentNamed('first'), agentNamed('spire', { programs: spire })];
     await Promise.all([first, theirs].map((agent) => agent.start(made.token)));
@@ -151,8 +151,8 @@ suite('bootstrap tokens under a profile', { skip: reasonToSkip(), timeout: 1_200
   test('ENR-1 the token of a pod is refused in mode bootstrap_token', async () => {
     await k8s.pod('agent-1');
     const { agent } = await psatAgent('pod-token', 'agent-1');
-    await logged(['Refused an enrolment', 'ENR_MODE_MISMATCH'], () => agent.launch());
-    await hears(agent, 'enrolment refused (reference ');
+    await logged(['Refused an enrollment', 'ENR_MODE_MISMATCH'], () => agent.launch());
+    await hears(agent, 'enrollment refused (reference ');
     await agent.process.stop();
   });
 
@@ -233,7 +233,7 @@ suite('bootstrap tokens under a profile', { skip: reasonToSkip(), timeout: 1_200
     assert.equal(await usesOf(made), 2);
     await profile('update -mode kubernetes_token_review');
     await logged(['ENR_FALLBACK_NOT_ALLOWED'], () => profile('bind -yes'));
-    await hears(agent, 'enrolment refused (reference ');
+    await hears(agent, 'enrollment refused (reference ');
     assert.equal(await usesOf(made), 2);
     await agent.process.stop();
   });
@@ -244,10 +244,10 @@ suite('bootstrap tokens under a profile', { skip: reasonToSkip(), timeout: 1_200
     const made = await clusterToken('-profile', '');
     const refusedAgent = async (name: string) => {
       const agent = agentNamed(name);
-      await logged(['Refused an enrolment', 'ENR_FALLBACK_NOT_ALLOWED'], () =>
+      await logged(['Refused an enrollment', 'ENR_FALLBACK_NOT_ALLOWED'], () =>
         agent.launch('-joinToken', made.token),
       );
-      await hears(agent, 'enrolment refused (reference ');
+      await hears(agent, 'enrollment refused (reference ');
       await agent.process.stop();
     };
     await refusedAgent('fallback-1');

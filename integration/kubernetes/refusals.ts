@@ -4,7 +4,7 @@ import { eventually } from '../local/harness/poll.ts';
 import type { RunningServer } from '../local/harness/server.ts';
 
 /**
- * The code of a refused enrolment, with ` heals` when the agent may try again. The agent hears a general
+ * The code of a refused enrollment, with ` heals` when the agent may try again. The agent hears a general
  * text; the code stands in the server's log beside the reference in it.
  */
 export async function codeOf(server: RunningServer, attempt: Promise<unknown>): Promise<string> {
@@ -13,14 +13,14 @@ export async function codeOf(server: RunningServer, attempt: Promise<unknown>): 
     (thrown: unknown) => thrown as Error,
   );
   const [, text, reference] =
-    /(enrolment (?:refused|is not possible now)) \(reference (\w+)\)/.exec(error.message) ?? [];
+    /(enrollment (?:refused|is not possible now)) \(reference (\w+)\)/.exec(error.message) ?? [];
   assert.ok(reference !== undefined, `not a refusal of a profile: ${error.message}`);
   const heals = hasCode(error, 'FAILED_PRECONDITION');
-  assert.equal(text, heals ? 'enrolment is not possible now' : 'enrolment refused');
+  assert.equal(text, heals ? 'enrollment is not possible now' : 'enrollment refused');
   const line = await eventually('the refusal is in the log', () =>
     server.process.output
       .split('\n')
-      .find((each) => /Refused an enrolment|Refusing enrol/.test(each) && each.includes(reference)),
+      .find((each) => /Refused an enrollment|Refusing enroll/.test(each) && each.includes(reference)),
   );
   return `${/ENR_\w+/.exec(line)?.[0] ?? ''}${heals ? ' heals' : ''}`;
 }

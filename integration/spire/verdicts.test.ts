@@ -15,7 +15,7 @@ import { checkWorkload } from '../../server/registration/entry-rules.ts';
 import { runCli } from '../local/harness/programs.ts';
 import { startServer, type RunningServer } from '../local/harness/server.ts';
 import { Workspace } from '../local/harness/workspace.ts';
-import { callWithBearer } from '../kubernetes/enrol.ts';
+import { callWithBearer } from '../kubernetes/enroll.ts';
 import { ours, spire } from './peers.ts';
 import { loadServerConfig } from '../../testkit/load-config.ts';
 

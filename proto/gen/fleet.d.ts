@@ -87,7 +87,7 @@ export namespace sigil {
         events: sigil.fleet.v1.AgentEvent[];
         event_count: number;
         /**
-         * The enrolment profile that admitted it.
+         * The enrollment profile that admitted it.
          */
         profile: string;
         profile_version: number;
@@ -115,7 +115,7 @@ export namespace sigil {
          */
         spiffe_id: string;
         /**
-         * The enrolment profile that its agents are enrolled by; may be empty.
+         * The enrollment profile that its agents are enrolled by; may be empty.
          */
         profile: string;
         static encode(message: Init<CreateClusterTokenRequest>, writer?: Writer): Writer;

@@ -27,7 +27,7 @@ interface AgentsOptions {
   readonly store: AgentMemory;
   readonly index: AgentIndex;
   readonly signer: AgentSigner;
-  /** Knows whose enrolment is outdated; absent where there are no profiles. */
+  /** Knows whose enrollment is outdated; absent where there are no profiles. */
   readonly bindings?: { mustReattest(agent: Agent): boolean };
   readonly follower: { catchUp(): Promise<void> };
   readonly clock: Clock;
@@ -162,7 +162,7 @@ export class Agents {
     throw refusal(
       'AGENT_MUST_REATTEST',
       agent.spiffeId,
-      'must attest again: its enrolment is outdated',
+      'must attest again: its enrollment is outdated',
     );
   }
 

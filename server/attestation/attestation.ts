@@ -45,7 +45,7 @@ interface AttestationStore {
   ): Promise<AttestOutcome>;
 }
 
-/** The enrolment profiles' part in it; server/enrollment plays it. */
+/** The enrollment profiles' part in it; server/enrollment plays it. */
 interface AttestationGate {
   /**
    * Throws when no agent may come this way. Nothing is enrolled where no profile has a say; `recorded` is

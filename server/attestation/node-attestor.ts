@@ -15,13 +15,13 @@ export interface NodeAttestation {
   readonly tokenHash?: Uint8Array;
   /** The same for a token that is stored under the pepper. */
   readonly tokenUse?: BootstrapUse;
-  /** The enrolment profile that a bootstrap token was made for. */
+  /** The enrollment profile that a bootstrap token was made for. */
   readonly bootstrapProfile?: string;
-  /** By which enrolment profile the node attestor admitted it. */
+  /** By which enrollment profile the node attestor admitted it. */
   readonly enrolled?: Enrolled;
 }
 
-/** A passed enrolment: what is recorded with the agent, and what the audit log says. */
+/** A passed enrollment: what is recorded with the agent, and what the audit log says. */
 export interface Enrolled {
   readonly claim: EnrollmentClaim;
   readonly audit: LogFields;

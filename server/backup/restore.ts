@@ -37,7 +37,7 @@ interface Restored {
   /** What was there before, under its new names. */
   readonly putAside: readonly string[];
   readonly forgottenTokens: number;
-  /** Enrolment profiles in force that have a replay limit. */
+  /** Enrollment profiles in force that have a replay limit. */
   readonly replayLimits: number;
 }
 

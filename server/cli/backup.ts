@@ -65,7 +65,7 @@ export const restoreCommand = defineCommand({
     }
     if (replayLimits > 0) {
       io.stderr.write(
-        `${countText(replayLimits, 'enrolment profile has', 'enrolment profiles have')} a replay limit: tokens of pods from before now make no new agent. New pods since the backup wait for their next token, or are restarted.\n`,
+        `${countText(replayLimits, 'enrollment profile has', 'enrollment profiles have')} a replay limit: tokens of pods from before now make no new agent. New pods since the backup wait for their next token, or are restarted.\n`,
       );
     }
     io.stderr.write('Bans, evictions and changes of entries since then are undone.\n');

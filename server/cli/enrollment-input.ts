@@ -14,7 +14,7 @@ export const specFlags = {
   cluster: stringFlag('Name of the cluster in the configuration of k8s_psat'),
   mode: stringFlag('kubernetes_token_review or bootstrap_token'),
   bootstrapFallback: optionalBooleanFlag('Also admit join tokens in mode kubernetes_token_review'),
-  audience: stringFlag('Audience of enrolment tokens; no API server may have it'),
+  audience: stringFlag('Audience of enrollment tokens; no API server may have it'),
   exactAudience: optionalBooleanFlag('Tokens must have no other audience'),
   namespace: stringFlag('Namespace of the agents'),
   serviceAccount: stringFlag('Name of the service account of the agents'),

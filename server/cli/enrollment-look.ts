@@ -13,7 +13,7 @@ import { checksText, driftText } from './enrollment-text.ts';
 /** Exits with 1 when a check fails, so that scripts can ask; what is not bound yet fails none. */
 export const enrollmentCheck = defineCommand({
   path: ['enrollment', 'check'],
-  summary: 'Runs every check of an enrolment profile on a pod, without enrolling it',
+  summary: 'Runs every check of an enrollment profile on a pod, without enrolling it',
   flags: {
     ...adminFlags,
     pod: stringFlag('NAMESPACE/NAME of the pod (required)'),
@@ -51,7 +51,7 @@ function verdictText(answer: CheckPodMessage): string {
 
 export const enrollmentDrift = defineCommand({
   path: ['enrollment', 'drift'],
-  summary: 'Lists agents and pods that no longer match their enrolment profile; stops nothing',
+  summary: 'Lists agents and pods that no longer match their enrollment profile; stops nothing',
   flags: { ...adminFlags, profile: stringFlag('Only this profile') },
   run: async (flags, io) => {
     const answer = await withServer(flags, io, (client) =>

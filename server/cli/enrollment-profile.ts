@@ -20,7 +20,7 @@ const descriptionFlag = { description: stringFlag('For people; changing it chang
 
 export const enrollmentProfileCreate = defineCommand({
   path: ['enrollment', 'profile', 'create'],
-  summary: 'Creates an enrolment profile, staged until it is bound',
+  summary: 'Creates an enrollment profile, staged until it is bound',
   flags: { ...nameFlag, ...descriptionFlag, ...newSpecFlags, ...dryRunFlag },
   run: async (flags, io) => {
     const { name, description, 'dry-run': dryRun } = flags;
@@ -36,7 +36,7 @@ export const enrollmentProfileCreate = defineCommand({
 
 export const enrollmentProfileShow = defineCommand({
   path: ['enrollment', 'profile', 'show'],
-  summary: 'Shows an enrolment profile, every version with -all',
+  summary: 'Shows an enrollment profile, every version with -all',
   flags: { ...nameFlag, all: booleanFlag('Also show versions that are superseded or retired') },
   run: async (flags, io) => {
     requireName(flags.name);
@@ -51,7 +51,7 @@ export const enrollmentProfileShow = defineCommand({
 
 export const enrollmentProfileList = defineCommand({
   path: ['enrollment', 'profile', 'list'],
-  summary: 'Lists enrolment profiles, those that were retired with -all',
+  summary: 'Lists enrollment profiles, those that were retired with -all',
   flags: { ...adminFlags, all: booleanFlag('Also list profiles that were retired') },
   run: async (flags, io) => {
     const answer = await withServer(flags, io, (client) => client.call(service.ListProfiles, {}));
@@ -102,7 +102,7 @@ export const enrollmentProfileBind = defineCommand({
 
 export const enrollmentProfileUpdate = defineCommand({
   path: ['enrollment', 'profile', 'update'],
-  summary: 'Changes an enrolment profile; what matters for security makes agents attest again',
+  summary: 'Changes an enrollment profile; what matters for security makes agents attest again',
   flags: {
     ...nameFlag,
     ...descriptionFlag,
@@ -145,7 +145,7 @@ export const enrollmentProfileUpdate = defineCommand({
 
 export const enrollmentProfileRetire = defineCommand({
   path: ['enrollment', 'profile', 'retire'],
-  summary: 'Withdraws an enrolment profile: its agents are told to attest again, and refused',
+  summary: 'Withdraws an enrollment profile: its agents are told to attest again, and refused',
   flags: {
     ...nameFlag,
     version: intFlag('Only this version; default: what is staged or in force'),

@@ -114,7 +114,7 @@ const effects: ReadonlyMap<string, string> = new Map([
   ['edited', 'Staged version edited'],
   ['superseded', 'A new version is in force'],
   ['staged', 'A new version is staged; the one in force stays until it is bound'],
-  ['retired', 'Profile retired; nobody enrols by it any more'],
+  ['retired', 'Profile retired; nobody enrolls by it any more'],
   ['unchanged', 'Nothing to change'],
 ]);
 

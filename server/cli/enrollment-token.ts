@@ -20,7 +20,7 @@ export const enrollmentTokenCreate = defineCommand({
     maxUses: intFlag('How many nodes it admits (required)'),
     ttl: secondsFlag('How long it admits nodes: seconds, or a duration as 24h', 24 * 3_600),
     description: stringFlag('What it is for, to tell tokens apart'),
-    profile: stringFlag('Enrolment profile that its agents are enrolled by (optional)'),
+    profile: stringFlag('Enrollment profile that its agents are enrolled by (optional)'),
     spiffeID: stringFlag('Additional SPIFFE ID that each of its nodes gets (optional)'),
   },
   run: async (flags, io) => {

@@ -108,7 +108,7 @@ export interface AttestationRecord {
   readonly expiresAtMs: number;
   readonly canReattest: boolean;
   readonly selectors: readonly Selector[];
-  /** The enrolment profile that admits it; an agent without one is recorded as admitted by none. */
+  /** The enrollment profile that admits it; an agent without one is recorded as admitted by none. */
   readonly enrollment?: EnrollmentClaim;
 }
 
@@ -129,7 +129,7 @@ export type AttestOutcome =
   | 'attested'
   | 'banned'
   | TokenRefusal
-  /** The version of the enrolment profile is not in force any more. */
+  /** The version of the enrollment profile is not in force any more. */
   | 'profile_changed'
   /** Another pod of the node has an identity that was not seen to be over. */
   | 'node_taken'
@@ -273,7 +273,7 @@ export interface StoredJournal {
   readonly data: Uint8Array;
 }
 
-/** Enrolment profiles, all versions of them, and the tokens that a replay limit remembers. */
+/** Enrollment profiles, all versions of them, and the tokens that a replay limit remembers. */
 export interface EnrollmentStore {
   /** All versions, oldest first. */
   find(name: string): Promise<readonly EnrollmentProfile[]>;

@@ -27,6 +27,6 @@ export interface Agent {
   readonly canReattest: boolean;
   readonly agentVersion: string;
   readonly selectors: readonly Selector[];
-  /** Absent for an agent that no enrolment profile admitted. */
+  /** Absent for an agent that no enrollment profile admitted. */
   readonly enrollment?: AgentEnrollment;
 }

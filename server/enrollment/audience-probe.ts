@@ -1,8 +1,8 @@
 import type { Clock } from '../../common/clock/clock.ts';
 
 /**
- * Remembers for each version of a profile whether the API server took an enrolment token for one of its
- * own. It is asked at the first enrolment, and again after a while; an answer that disables the profile
+ * Remembers for each version of a profile whether the API server took an enrollment token for one of its
+ * own. It is asked at the first enrollment, and again after a while; an answer that disables the profile
  * is asked for again soon, as somebody will be at work on it.
  */
 export class AudienceProbe {

@@ -36,7 +36,7 @@ async function check({
 }
 
 const warningOf = (audience: string) => [
-  'The enrolment audience is one of the API server',
+  'The enrollment audience is one of the API server',
   { enrollment_profile: 'agents', audience },
 ];
 
@@ -62,7 +62,7 @@ test('ENR-26 at start an audience that only the API server knows to be its own i
   await assert.rejects(check({ production: true, audience: 'custom', probeAudience }), {
     code: 'FAILED_PRECONDITION',
     message:
-      'enrolment audience is one of the API server: "custom" of "agents"; every pod has such a token',
+      'enrollment audience is one of the API server: "custom" of "agents"; every pod has such a token',
   });
   const warned = await check({ production: false, audience: 'custom', probeAudience });
   assert.deepEqual(warned, [warningOf('custom')]);

@@ -23,7 +23,7 @@ interface InUse {
  * Looks at start whether a stored profile admits tokens that are made for the API server: it may have
  * been written by hand, or before `api_audiences` named that one. Names are compared; of those that
  * pass the API server itself is asked. Throws FAILED_PRECONDITION with all of them in production, else
- * warns. Where nobody answers the first enrolment is asked instead, and admits nobody before it is told.
+ * warns. Where nobody answers the first enrollment is asked instead, and admits nobody before it is told.
  */
 export async function checkAudiences(check: AudienceCheck): Promise<void> {
   const inUse = audiencesInUse(check);
@@ -40,11 +40,11 @@ export async function checkAudiences(check: AudienceCheck): Promise<void> {
   if (check.production) {
     throw new SpiffeError(
       'FAILED_PRECONDITION',
-      `enrolment audience is one of the API server: ${text}; every pod has such a token`,
+      `enrollment audience is one of the API server: ${text}; every pod has such a token`,
     );
   }
   for (const { cluster, audience } of faults) {
-    check.log.warn('The enrolment audience is one of the API server', {
+    check.log.warn('The enrollment audience is one of the API server', {
       enrollment_profile: cluster.profile,
       audience,
     });
@@ -78,7 +78,7 @@ async function probeAll(
       const verdict = await cluster.probeAudience(audience, deadline.signal);
       if (verdict === 'api') return [each];
       if (verdict === 'unknown') {
-        log.info('The first enrolment will be asked for its audience: there is no token', fields);
+        log.info('The first enrollment will be asked for its audience: there is no token', fields);
       }
     } catch (error) {
       log.warn('Failed to ask the API server for its audiences', { ...fields, error });

@@ -56,7 +56,7 @@ function judge(name: string, { clusters, profiles }: BootstrapQuestion): Bootstr
   const own = clusters.profileOf(cluster);
   if (own !== undefined && own !== name) {
     // Else a second profile would let in what the cluster's own refuses.
-    const detail = `agents of cluster ${cluster} enrol by ${own}`;
+    const detail = `agents of cluster ${cluster} enroll by ${own}`;
     return { kind: 'refused', code: 'ENR_CLUSTER_MISMATCH', detail, profile: name };
   }
   if (mode === 'bootstrap_token') return admitted(profile, false);

@@ -14,7 +14,7 @@ export interface Reading {
   readonly isApiToken: (signal: AbortSignal) => Promise<boolean>;
 }
 
-/** A passed enrolment: what is recorded with the agent, and what the audit log says. */
+/** A passed enrollment: what is recorded with the agent, and what the audit log says. */
 export interface Passed {
   readonly claim: EnrollmentClaim;
   readonly audit: LogFields;

@@ -9,7 +9,7 @@ export interface ReviewerCalls {
 /** Whether the API server takes an audience for one of its own. */
 export type AudienceVerdict = 'separate' | 'api' | 'unknown';
 
-/** A cluster of k8s_psat whose agents enrol by a profile. */
+/** A cluster of k8s_psat whose agents enroll by a profile. */
 export interface EnrolledCluster {
   readonly name: string;
   readonly profile: string;

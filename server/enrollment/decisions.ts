@@ -11,7 +11,7 @@ interface DecisionsOptions {
   readonly metrics: Metrics;
 }
 
-/** Writes down what was decided about enrolments, in log and metrics; makes the refusals. */
+/** Writes down what was decided about enrollments, in log and metrics; makes the refusals. */
 export class Decisions {
   readonly #log: Logger;
   /** For what is refused before the API server is asked: no limit of refusals bounds that. */
@@ -28,7 +28,7 @@ export class Decisions {
     this.#unaskedLog = boundedLog(log, clock);
     this.#decisions = metrics.counter(
       'enrollment_decisions',
-      'Enrolments by profile and decision: accepted, fallback, or the code of the refusal.',
+      'Enrollments by profile and decision: accepted, fallback, or the code of the refusal.',
       ['profile', 'decision'],
     );
     this.#limited = metrics.counter(
@@ -65,7 +65,7 @@ export class Decisions {
     const nowMs = this.#clock.monotonic();
     if (nowMs >= (this.#limitLogged.get(cluster) ?? -Infinity) + logEveryMs) {
       this.#limitLogged.set(cluster, nowMs);
-      this.#log.warn('Refusing enrolments of a cluster unasked for some seconds', refusal.fields);
+      this.#log.warn('Refusing enrollments of a cluster unasked for some seconds', refusal.fields);
     }
     return this.again(refusal);
   }
@@ -79,7 +79,7 @@ export class Decisions {
 
   #refused(code: EnrollmentCode, detail: string, fields: LogFields, log: Logger) {
     const refusal = refusalOf(code, detail, fields);
-    log.warn('Refused an enrolment', refusal.fields);
+    log.warn('Refused an enrollment', refusal.fields);
     return this.again(refusal);
   }
 }

@@ -33,7 +33,7 @@ export class DriftWatch {
     this.#options = options;
     this.#gauge = options.metrics.gauge(
       'enrollment_drift',
-      'Agents and pods that no longer match their enrolment profile, when last looked at.',
+      'Agents and pods that no longer match their enrollment profile, when last looked at.',
       ['profile'],
     );
   }
@@ -75,7 +75,7 @@ export class DriftWatch {
       }
       const { drifts } = await this.look(undefined, signal);
       if (drifts.length > 0) {
-        log.warn('Agents or pods no longer match their enrolment profile', {
+        log.warn('Agents or pods no longer match their enrollment profile', {
           count: drifts.length,
         });
       }

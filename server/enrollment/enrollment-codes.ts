@@ -1,7 +1,7 @@
 /**
- * Why an enrolment is refused: every reason has one code, which operators see in the log, the audit log,
+ * Why an enrollment is refused: every reason has one code, which operators see in the log, the audit log,
  * the metrics and the commands; an agent gets a general text. What may heal by itself tells the agent to
- * try again, what cannot makes a SPIRE agent end. docs/enrolment.md lists the same rows; a test compares.
+ * try again, what cannot makes a SPIRE agent end. docs/enrollment.md lists the same rows; a test compares.
  */
 export const enrollmentCodes = {
   // Before the cluster is asked.
@@ -30,7 +30,7 @@ export const enrollmentCodes = {
     'let the agent attest with k8s_psat; for an emergency set -bootstrapFallback on the profile',
   ),
   ENR_AUDIENCE_NOT_SEPARATE: heals(
-    'the API server accepts the enrolment token as its own',
+    'the API server accepts the enrollment token as its own',
     'give agents a token with an audience that the API server does not have',
   ),
 
@@ -66,7 +66,7 @@ export const enrollmentCodes = {
     'the token is bound to another pod',
     'nothing: the pod was replaced, and the new one has a token of its own',
   ),
-  ENR_POD_TERMINATING: final('the pod is being deleted', 'nothing: its successor enrols'),
+  ENR_POD_TERMINATING: final('the pod is being deleted', 'nothing: its successor enrolls'),
   ENR_CONTAINER_MISSING: final(
     'the pod has no container of that name',
     'correct the container name of the profile',

@@ -90,10 +90,10 @@ function readingOf(changes: Partial<Reading> = {}): Reading {
   return { ...goodReading(), tokenIssuedAtMs: 1, tokenExpiresAtMs: 9_000, isApiToken, ...changes };
 }
 
-const enrol = (gate: EnrollmentGate, reading = readingOf(), token = 'token') =>
+const enroll = (gate: EnrollmentGate, reading = readingOf(), token = 'token') =>
   Promise.resolve()
     .then(() => gate.open('prod', token))
-    .then((enrolment) => enrolment.check(reading, signal));
+    .then((enrollment) => enrollment.check(reading, signal));
 
 function refused(promise: Promise<unknown>, reason: EnrollmentCode, text?: RegExp): Promise<void> {
   return assert.rejects(promise, (error: unknown) => {
@@ -104,9 +104,9 @@ function refused(promise: Promise<unknown>, reason: EnrollmentCode, text?: RegEx
   });
 }
 
-test('ENR-20 an enrolment that passes claims cluster, node, pod and version, and audits identifiers', async () => {
+test('ENR-20 an enrollment that passes claims cluster, node, pod and version, and audits identifiers', async () => {
   const { gate, reads, counted } = setUp();
-  const { claim, audit } = await enrol(gate);
+  const { claim, audit } = await enroll(gate);
   assert.deepEqual(claim, {
     profile: 'agents',
     version: 1,
@@ -201,18 +201,18 @@ test('what is refused before the API server is asked fills no log: its lines are
   assert.equal(log[100]?.fields.suppressed, 1_900);
 });
 
-test('ENR-5 an API server that was replaced while an enrolment went on admits nobody', async () => {
+test('ENR-5 an API server that was replaced while an enrollment went on admits nobody', async () => {
   const other = { ...apiServer, url: 'https://evil.test:6443' };
   const { gate } = setUp({ servers: [[apiServer], [other]] });
-  await refused(enrol(gate), 'ENR_API_SERVER_MISMATCH', /evil/);
+  await refused(enroll(gate), 'ENR_API_SERVER_MISMATCH', /evil/);
 });
 
 test('ENR-5 a CA less is as good, and a version from before API servers were kept asks for none', async () => {
   const cas = [...apiServer.authorities, `sha256:${'bb'.repeat(32)}`];
-  await enrol(setUp({ profiles: [boundProfile({ apiServerCas: cas })] }).gate);
+  await enroll(setUp({ profiles: [boundProfile({ apiServerCas: cas })] }).gate);
   const old = boundProfile({ apiServer: '', apiServerCas: [] });
   const servers = [[{ ...apiServer, url: 'https://any.test' }]];
-  await enrol(setUp({ profiles: [old], servers }).gate);
+  await enroll(setUp({ profiles: [old], servers }).gate);
 });
 
 test('ENR-5 a version that an older server made without the API server of the one before admits nobody', async () => {
@@ -222,7 +222,7 @@ test('ENR-5 a version that an older server made without the API server of the on
   await refused(gate.open('prod', 'token'), 'ENR_PROFILE_NOT_READY', /older server left out/);
 });
 
-test('ENR-5 while nobody can tell which API server is asked, nobody enrols', async () => {
+test('ENR-5 while nobody can tell which API server is asked, nobody enrolls', async () => {
   const { gate } = setUp({ servers: [new Error('no such file')] });
   await assert.rejects(gate.open('prod', 'token'), { code: 'UNAVAILABLE' });
 });
@@ -230,11 +230,11 @@ test('ENR-5 while nobody can tell which API server is asked, nobody enrols', asy
 test('ENR-33 the agent hears a general text with a reference; operators find code and detail by it', async () => {
   const { gate, log } = setUp();
   const reading = readingOf({ tokenAudiences: ['spire-server', 'other'] });
-  const error = await enrol(gate, reading).catch((thrown: unknown) => thrown as Error);
+  const error = await enroll(gate, reading).catch((thrown: unknown) => thrown as Error);
   assert.ok(error instanceof EnrollmentRefusal);
-  assert.match(error.message, /^enrolment refused \(reference [0-9a-f]{8}\)$/);
+  assert.match(error.message, /^enrollment refused \(reference [0-9a-f]{8}\)$/);
   const [line] = log;
-  assert.equal(line?.message, 'Refused an enrolment');
+  assert.equal(line?.message, 'Refused an enrollment');
   assert.equal(line.fields.enrollment_code, 'ENR_AUDIENCE_MISMATCH');
   assert.ok(error.message.includes(String(line.fields.refusal_id)));
   assert.equal(line.fields.decision, 'refused');
@@ -245,7 +245,7 @@ test('ENR-32 with a replay limit the claim has the ID of the token, where it has
   const profiles = [boundProfile({ spec: { ...agentSpec, replayLimit: true } })];
   const { gate, clock } = setUp({ profiles });
   const tokenExpiresAtMs = clock.now() + 600_000;
-  const { claim } = await enrol(gate, readingOf({ tokenExpiresAtMs }));
+  const { claim } = await enroll(gate, readingOf({ tokenExpiresAtMs }));
   assert.deepEqual(claim.use, {
     credentialId: 'JTI=1',
     issuedAtMs: 1,
@@ -254,7 +254,7 @@ test('ENR-32 with a replay limit the claim has the ID of the token, where it has
   const reading = goodReading();
   const { extra } = (reading.status as { user: { extra: Record<string, unknown> } }).user;
   delete extra['authentication.kubernetes.io/credential-id'];
-  const old = await enrol(gate, readingOf({ status: reading.status as unknown }));
+  const old = await enroll(gate, readingOf({ status: reading.status as unknown }));
   assert.equal(old.claim.use, undefined);
 });
 
@@ -264,7 +264,7 @@ test('ENR-32 a used token is remembered for as long as it may be good, also whil
     const { gate, clock } = setUp({ profiles });
     const tokenExpiresAtMs = clock.now() + 600_000;
     clock.jump(wrongByMs);
-    const { claim } = await enrol(gate, readingOf({ tokenExpiresAtMs }));
+    const { claim } = await enroll(gate, readingOf({ tokenExpiresAtMs }));
     // By the clock of this server, which forgets it by that, until the API server refuses it by its own.
     const refusedAtMs = tokenExpiresAtMs + wrongByMs + 300_000;
     assert.ok(Number(claim.use?.expiresAtMs) >= refusedAtMs, String(wrongByMs));
@@ -274,7 +274,7 @@ test('ENR-32 a used token is remembered for as long as it may be good, also whil
 test('ENR-32 a token that says it ended long ago, and was good, is remembered from now on', async () => {
   const profiles = [boundProfile({ spec: { ...agentSpec, replayLimit: true } })];
   const { gate, clock } = setUp({ profiles });
-  const { claim } = await enrol(gate, readingOf({ tokenExpiresAtMs: 1 }));
+  const { claim } = await enroll(gate, readingOf({ tokenExpiresAtMs: 1 }));
   assert.equal(claim.use?.expiresAtMs, clock.now() + 2 * hourMs);
 });
 
@@ -282,8 +282,8 @@ for (const unread of ['tokenIssuedAtMs', 'tokenExpiresAtMs'] as const) {
   test(`ENR-32 with a replay limit a token without ${unread} is refused, and without the limit taken`, async () => {
     const profiles = [boundProfile({ spec: { ...agentSpec, replayLimit: true } })];
     const reading = readingOf({ [unread]: undefined });
-    await refused(enrol(setUp({ profiles }).gate, reading), 'ENR_TOKEN_UNREADABLE');
-    await enrol(setUp().gate, reading);
+    await refused(enroll(setUp({ profiles }).gate, reading), 'ENR_TOKEN_UNREADABLE');
+    await enroll(setUp().gate, reading);
   });
 }
 
@@ -316,7 +316,7 @@ for (const [what, pod, isActive] of holders) {
   test(`ENR-19 another pod of the node that ${what} ${isActive ? 'keeps' : 'does not keep'} it`, async () => {
     const pods = new Map(pod === undefined ? [] : [['spire-agent-0', pod]]);
     const { gate, reads } = setUp({ onNode: [holder], pods });
-    const outcome = enrol(gate);
+    const outcome = enroll(gate);
     if (isActive) await refused(outcome, 'ENR_NODE_OCCUPIED', /spire\/spire-agent-0 \(pod-0\)/);
     else assert.deepEqual((await outcome).claim.displaces, [holder]);
     assert.equal(reads.length, 1);
@@ -326,14 +326,14 @@ for (const [what, pod, isActive] of holders) {
 test('ENR-19 the pod that has the node attests again without another read', async () => {
   const enrollment = { ...holder.enrollment, podUid: 'pod-1' };
   const { gate, reads } = setUp({ onNode: [{ ...holder, enrollment } as Agent] });
-  assert.deepEqual((await enrol(gate)).claim.displaces, []);
+  assert.deepEqual((await enroll(gate)).claim.displaces, []);
   assert.deepEqual(reads, []);
 });
 
 test('ENR-19 an API server that does not say whether the other pod runs is a reason to try again', async () => {
   const pods = new Map([['spire-agent-0', new KubeApiError(500, 'broken')]]);
   const { gate } = setUp({ onNode: [holder], pods });
-  await assert.rejects(enrol(gate), { code: 'UNAVAILABLE' });
+  await assert.rejects(enroll(gate), { code: 'UNAVAILABLE' });
 });
 
 test('ENR-26 SA-9 a token that the API server takes for its own disables the profile, asked once for all', async () => {
@@ -341,27 +341,27 @@ test('ENR-26 SA-9 a token that the API server takes for its own disables the pro
   let isApi = true;
   const isApiToken = () => Promise.resolve((asked++, isApi));
   const { gate, clock } = setUp();
-  const attempts = ['a', 'b', 'c'].map((token) => enrol(gate, readingOf({ isApiToken }), token));
+  const attempts = ['a', 'b', 'c'].map((token) => enroll(gate, readingOf({ isApiToken }), token));
   const results = await Promise.allSettled(attempts);
   assert.deepEqual(
     results.map((result) => result.status),
     ['rejected', 'rejected', 'rejected'],
   );
   assert.equal(asked, 1);
-  await refused(enrol(gate, readingOf({ isApiToken }), 'd'), 'ENR_AUDIENCE_NOT_SEPARATE');
+  await refused(enroll(gate, readingOf({ isApiToken }), 'd'), 'ENR_AUDIENCE_NOT_SEPARATE');
   assert.equal(asked, 1);
   isApi = false;
   await clock.advance(60_001);
-  await enrol(gate, readingOf({ isApiToken }));
-  await enrol(gate, readingOf({ isApiToken }));
+  await enroll(gate, readingOf({ isApiToken }));
+  await enroll(gate, readingOf({ isApiToken }));
   assert.equal(asked, 2);
 });
 
 test('ENR-26 a probe that cannot be made admits nobody and is made again', async () => {
   const { gate } = setUp();
   const isApiToken = () => Promise.reject(new KubeApiError(503, 'away'));
-  await assert.rejects(enrol(gate, readingOf({ isApiToken })), { code: 'UNAVAILABLE' });
-  await enrol(gate);
+  await assert.rejects(enroll(gate, readingOf({ isApiToken })), { code: 'UNAVAILABLE' });
+  await enroll(gate);
 });
 
 test('ENR-26 an agent that goes away ends no probe that others wait for', async () => {
@@ -374,7 +374,7 @@ test('ENR-26 an agent that goes away ends no probe that others wait for', async 
   };
   const opened = await gate.open('prod', 'a');
   const first = opened.check(readingOf({ isApiToken }), gone.signal);
-  const second = enrol(gate, readingOf({ isApiToken }), 'b');
+  const second = enroll(gate, readingOf({ isApiToken }), 'b');
   await settle();
   gone.abort();
   answer.resolve(false);
@@ -384,12 +384,12 @@ test('ENR-26 an agent that goes away ends no probe that others wait for', async 
 test('a token that was refused is refused again from memory for some seconds, not longer', async () => {
   const { gate, clock, log } = setUp();
   const bad = readingOf({ tokenAudiences: ['x'] });
-  await refused(enrol(gate, bad), 'ENR_AUDIENCE_MISMATCH');
+  await refused(enroll(gate, bad), 'ENR_AUDIENCE_MISMATCH');
   await assert.rejects(gate.open('prod', 'token'), { reason: 'ENR_AUDIENCE_MISMATCH' });
   assert.equal(log.length, 1, 'one line for all of them');
   await gate.open('prod', 'another token');
   await clock.advance(10_001);
-  await enrol(gate);
+  await enroll(gate);
 });
 
 test('attempts that come to nothing reach the API server in bounded number, whatever the tokens', async () => {
@@ -397,7 +397,7 @@ test('attempts that come to nothing reach the API server in bounded number, what
   let asked = 0;
   const attempt = async (token: string, fails = true) => {
     const { run } = await gate.open('prod', token);
-    return run(() => (asked++, fails ? Promise.reject(new Error('no such token')) : enrol(gate)));
+    return run(() => (asked++, fails ? Promise.reject(new Error('no such token')) : enroll(gate)));
   };
   const results = await Promise.allSettled(
     Array.from({ length: 40 }, (_, at) => attempt(`t${at}`)),
@@ -414,7 +414,7 @@ test('attempts that come to nothing reach the API server in bounded number, what
 
 test('one that was let in and became no agent counts as refused', async () => {
   const { gate } = setUp({ refusalsPerSecond: 1 });
-  const passed = await enrol(gate);
+  const passed = await enroll(gate);
   const banned = new SpiffeError('PERMISSION_DENIED', 'failed to attest: agent is banned');
   for (let at = 0; at < 25; at++) gate.notAdmitted(passed, banned);
   const { run } = await gate.open('prod', 'token');
@@ -431,7 +431,7 @@ const ours: readonly (readonly [string, SpiffeError])[] = [
   ['a plugin says so of the database', new SpiffeError('INTERNAL', 'no row', { cause: away })],
 ];
 for (const [what, error] of ours) {
-  test(`while ${what} nobody is held to have been refused, and all enrol as soon as it is over`, async () => {
+  test(`while ${what} nobody is held to have been refused, and all enroll as soon as it is over`, async () => {
     const { gate, counted } = setUp({ refusalsPerSecond: 1 });
     const attempt = async (attest: () => Promise<unknown>) => {
       const { run } = await gate.open('prod', 'token');
@@ -443,7 +443,7 @@ for (const [what, error] of ours) {
         error,
       );
     }
-    const passed = await enrol(gate);
+    const passed = await enroll(gate);
     for (let at = 0; at < 100; at++) gate.notAdmitted(passed, error);
     await attempt(() => Promise.resolve());
     assert.ok(!counted.includes('{"cluster":"prod"}'), 'nobody was limited');
@@ -452,7 +452,7 @@ for (const [what, error] of ours) {
 
 test('one whose X509-SVID could not be signed, or whose profile changed meanwhile, did nothing wrong', async () => {
   const { gate } = setUp({ refusalsPerSecond: 1 });
-  const passed = await enrol(gate);
+  const passed = await enroll(gate);
   const changed = gate.refusal('profile_changed', passed);
   const unsigned = new SpiffeError('UNAVAILABLE', 'no signing authority');
   for (let at = 0; at < 100; at++) {
@@ -477,7 +477,7 @@ test('an API server that does not answer was asked all the same: it is asked in 
 test('a remembered refusal is of one profile: another one that the cluster names now is asked', async () => {
   const { gate, index } = setUp();
   const bad = readingOf({ tokenAudiences: ['x'] });
-  await refused(enrol(gate, bad), 'ENR_AUDIENCE_MISMATCH');
+  await refused(enroll(gate, bad), 'ENR_AUDIENCE_MISMATCH');
   index.set('others', [boundProfile({ name: 'others' })]);
   gate.setClusters([clusterOf({ profile: 'others' })]);
   await gate.open('prod', 'token');
@@ -494,9 +494,9 @@ for (const [how, digests] of [
     const image = { name: 'agent', imageID: `sha256:${added.hex}`, state: { running: {} } };
     (reading.pod as { status: object }).status = { containerStatuses: [image] };
     const pod = reading.pod as unknown;
-    await refused(enrol(gate, readingOf({ pod })), 'ENR_DIGEST_MISMATCH');
+    await refused(enroll(gate, readingOf({ pod })), 'ENR_DIGEST_MISMATCH');
     index.set('agents', [boundProfile({ digests })]);
-    await enrol(gate, readingOf({ pod }));
+    await enroll(gate, readingOf({ pod }));
   });
 }
 

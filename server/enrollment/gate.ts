@@ -42,7 +42,7 @@ interface Admission {
 }
 
 /**
- * Applies enrolment profiles to attestations. It can only refuse: agent IDs and selectors are the node
+ * Applies enrollment profiles to attestations. It can only refuse: agent IDs and selectors are the node
  * attestor's. An attestation that passes costs the reads that the attestor does anyway; only where
  * another agent of the node is in the way is that one's pod read too.
  */
@@ -66,7 +66,7 @@ export class EnrollmentGate {
   }
 
   /**
-   * Begins an enrolment, before anything is asked of the cluster. Rejects with an EnrollmentRefusal when
+   * Begins an enrollment, before anything is asked of the cluster. Rejects with an EnrollmentRefusal when
    * the profile admits nobody now, or refused this very token a moment ago; also when it would be shown
    * to another API server than the bound one.
    */
@@ -157,7 +157,7 @@ export class EnrollmentGate {
   /** Why the datastore did not record an agent that passed; undefined when it did. */
   refusal(outcome: AttestOutcome, { claim, audit }: Passed): SpiffeError | undefined {
     if (outcome === 'profile_changed') {
-      return new SpiffeError('UNAVAILABLE', 'enrolment is not possible now: it changed meanwhile');
+      return new SpiffeError('UNAVAILABLE', 'enrollment is not possible now: it changed meanwhile');
     }
     if (outcome === 'node_taken') {
       return this.#decisions.refused(
@@ -252,7 +252,7 @@ export class EnrollmentGate {
     try {
       return await this.#options.clusters.get(cluster).apiServers();
     } catch (cause) {
-      const text = `enrolment is not possible now: no credentials for cluster ${JSON.stringify(cluster)}`;
+      const text = `enrollment is not possible now: no credentials for cluster ${JSON.stringify(cluster)}`;
       throw new SpiffeError('UNAVAILABLE', text, { cause });
     }
   }

@@ -25,7 +25,7 @@ export function checkProfileSpec(spec: ProfileSpec, apiAudiences: readonly strin
   if (spec.audience === '') throw invalid('audience must not be empty');
   if (isApiAudience(spec.audience, apiAudiences)) {
     throw invalid(
-      `audience ${JSON.stringify(spec.audience)} is one of the API server; enrolment needs one of its own`,
+      `audience ${JSON.stringify(spec.audience)} is one of the API server; enrollment needs one of its own`,
     );
   }
   requireForm('namespace', spec.namespace, dnsLabel, 'a DNS label');

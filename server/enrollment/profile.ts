@@ -6,10 +6,10 @@ export type EnrollmentMode = 'kubernetes_token_review' | 'bootstrap_token';
 /**
  * The life of one version of a profile.
  *
- * - `staged`: written down, but not bound to what runs; nobody enrols by it, and it may be edited.
+ * - `staged`: written down, but not bound to what runs; nobody enrolls by it, and it may be edited.
  * - `bound`: in force. What it says is fixed; only digests may be added. At most one version is.
  * - `superseded`: a newer version is in force; agents of this one have to attest again.
- * - `retired`: withdrawn by an operator; nobody enrols by it.
+ * - `retired`: withdrawn by an operator; nobody enrolls by it.
  */
 export type ProfileState = 'staged' | 'bound' | 'superseded' | 'retired';
 
@@ -21,7 +21,7 @@ export interface PodSpecAssertions {
   readonly automountServiceAccountToken?: boolean;
 }
 
-/** The fields of a profile that decide who may enrol. */
+/** The fields of a profile that decide who may enroll. */
 export interface ProfileSpec {
   /** Key of the cluster in the configuration of k8s_psat. */
   readonly cluster: string;

@@ -153,7 +153,7 @@ export class Profiles {
     await follower.catchUp();
     const change = decided.at(-1) as ProfileChange;
     const { version, state } = change.profile;
-    log.info('Changed an enrolment profile', {
+    log.info('Changed an enrollment profile', {
       enrollment_profile: name,
       profile_version: version,
       decision: change.effect,

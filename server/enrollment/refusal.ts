@@ -4,7 +4,7 @@ import type { LogFields } from '../../common/log/logger.ts';
 import { enrollmentCodes, type EnrollmentCode } from './enrollment-codes.ts';
 
 /**
- * A refused enrolment. The message is all that the agent hears; reason, detail and fields are for
+ * A refused enrollment. The message is all that the agent hears; reason, detail and fields are for
  * operators, who find them by the reference in the message.
  */
 export class EnrollmentRefusal extends SpiffeError {
@@ -18,7 +18,7 @@ export class EnrollmentRefusal extends SpiffeError {
     const reference = randomUUID().slice(0, 8);
     super(
       heals ? 'FAILED_PRECONDITION' : 'PERMISSION_DENIED',
-      `${heals ? 'enrolment is not possible now' : 'enrolment refused'} (reference ${reference})`,
+      `${heals ? 'enrollment is not possible now' : 'enrollment refused'} (reference ${reference})`,
     );
     this.reason = reason;
     this.detail = detail;

@@ -39,7 +39,7 @@ for (const [name, profiles, message] of refused) {
 test('a token for a profile beside the one of its cluster is not made', () => {
   const other = boundProfile({ name: 'other', spec: tokens });
   assert.throws(() => check('other', [other]), {
-    message: 'profile "other": agents of cluster "prod" enrol by "agents"',
+    message: 'profile "other": agents of cluster "prod" enroll by "agents"',
   });
 });
 

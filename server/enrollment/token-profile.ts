@@ -38,7 +38,7 @@ function requireTokens(name: string, { clusters, profiles }: TokenAdmission): vo
   const own = clusters.profileOf(first?.spec.cluster ?? '');
   if (own !== undefined && own !== name) {
     const cluster = JSON.stringify(first?.spec.cluster);
-    throw failed(`${profile}: agents of cluster ${cluster} enrol by ${JSON.stringify(own)}`);
+    throw failed(`${profile}: agents of cluster ${cluster} enroll by ${JSON.stringify(own)}`);
   }
   const admits = live.some(
     ({ spec }) => spec.mode === 'bootstrap_token' || spec.bootstrapFallbackAllowed,

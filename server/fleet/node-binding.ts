@@ -1,13 +1,13 @@
 import type { Agent } from '../datastore/datastore.ts';
 import type { BindingOf, NodeBinding } from '../datastore/token-store.ts';
 
-/** Knows whose enrolment is outdated. */
+/** Knows whose enrollment is outdated. */
 interface OutdatedAgents {
   mustReattest(agent: Agent): boolean;
 }
 
 /**
- * What a token of an agent is bound to: where it runs, by its enrolment or else by its selectors, and
+ * What a token of an agent is bound to: where it runs, by its enrollment or else by its selectors, and
  * which version of a profile admitted it. An agent that has to attest again is to have no token.
  */
 export function nodeBindings(outdated: OutdatedAgents | undefined): BindingOf {

@@ -113,7 +113,7 @@ for (const token of [
   });
 }
 
-test('the binding is that of the enrolment, or else what the selectors say', () => {
+test('the binding is that of the enrollment, or else what the selectors say', () => {
   const agent: Agent = {
     spiffeId,
     attestationType: 'k8s_psat',

@@ -28,7 +28,7 @@ export interface Memory {
   readonly entries: EntryIndex;
   readonly agents: AgentIndex;
   readonly profiles: ProfileIndex;
-  /** The clusters whose agents enrol by a profile; the node attestor adds them. */
+  /** The clusters whose agents enroll by a profile; the node attestor adds them. */
   readonly clusters: EnrolledClusters;
   /** What each agent's credential is bound to, and whether that is still in force. */
   readonly bindings: CredentialBindings;

@@ -31,7 +31,7 @@ export function datastoreSuite(name: string, open: () => Promise<Datastore>): vo
   suite(`${name}: agents and join tokens`, () => agentTests(opened));
   suite(`${name}: bundles`, () => bundleTests(opened));
   suite(`${name}: federation relationships`, () => federationTests(opened));
-  suite(`${name}: enrolment profiles`, () => enrollmentTests(opened));
+  suite(`${name}: enrollment profiles`, () => enrollmentTests(opened));
   suite(`${name}: journals and changes`, () => changeTests(opened));
   tokenSuites(name, opened);
 }

@@ -7,7 +7,7 @@ import { agentSpec, boundProfile, stagedProfile } from '../enrollment.ts';
 
 const now = Date.UTC(2026, 0, 1);
 
-/** What every datastore must do with enrolment profiles, and with agents that come by one. */
+/** What every datastore must do with enrollment profiles, and with agents that come by one. */
 export function enrollmentTests(open: (t: TestContext) => Promise<Datastore>): void {
   const put = (store: Datastore, ...profiles: EnrollmentProfile[]) =>
     store.enrollment.change('agents', () => profiles, now);

@@ -1,15 +1,15 @@
-# Agents enrol by a profile (docs/enrolment.md): only pods of the one approved DaemonSet become agents. Agents also report how they
+# Agents enroll by a profile (docs/enrollment.md): only pods of the one approved DaemonSet become agents. Agents also report how they
 # are (docs/fleet.md), so make the key of the tokens for that first, 32 bytes or more:
 #
 #   kubectl apply -f manifests/base/namespace.yaml
 #   kubectl -n sigil create secret generic sigil-pepper --from-literal=k1="$(openssl rand -base64 48)"
 #
-# After `kubectl apply -k` the Job makes the profile and shows what it would be bound to. Until you bind it no new agent enrols:
+# After `kubectl apply -k` the Job makes the profile and shows what it would be bound to. Until you bind it no new agent enrolls:
 #
 #   kubectl -n sigil logs -f job/sigil-profile
 #   kubectl -n sigil exec -it sigil-server-0 -- sigil-server enrollment profile bind -name agents
 #
-# Back to ../../base: docs/enrolment.md, "Back to manifests/base".
+# Back to ../../base: docs/enrollment.md, "Back to manifests/base".
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,5 +1,5 @@
 # Makes the profile "agents" unless it is there, waits for the agents, and shows what it would be bound to: `kubectl -n sigil logs
-# job/sigil-profile`. It binds nothing; docs/enrolment.md says how it may. No agent is enrolled yet, so nobody could give it an
+# job/sigil-profile`. It binds nothing; docs/enrollment.md says how it may. No agent is enrolled yet, so nobody could give it an
 # X509-SVID: it runs the command in the server's pod, where the admin socket is, as people do.
 apiVersion: batch/v1
 kind: Job

@@ -132,11 +132,11 @@ test('a profile that no cluster of the configuration names is created with a war
   assert.deepEqual(await create('agents', 'berlin'), [true]);
   assert.deepEqual(await create('agents2', 'berlin'), [
     true,
-    'cluster "berlin" has enrollment_profile "agents" in the configuration of k8s_psat: nobody enrols by profile "agents2" before it names this one',
+    'cluster "berlin" has enrollment_profile "agents" in the configuration of k8s_psat: nobody enrolls by profile "agents2" before it names this one',
   ]);
   assert.deepEqual(await create('agents', 'nope'), [
     false,
-    'cluster "nope" has no enrollment_profile in the configuration of k8s_psat: nobody enrols by profile "agents" before it names this one',
+    'cluster "nope" has no enrollment_profile in the configuration of k8s_psat: nobody enrolls by profile "agents" before it names this one',
   ]);
 });
 

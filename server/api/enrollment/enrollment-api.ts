@@ -146,7 +146,7 @@ function clusterWarnings(
     named === undefined
       ? `${cluster} has no enrollment_profile in the configuration of k8s_psat`
       : `${cluster} has enrollment_profile ${JSON.stringify(named)} in the configuration of k8s_psat`;
-  return [`${what}: nobody enrols by profile ${JSON.stringify(name)} before it names this one`];
+  return [`${what}: nobody enrolls by profile ${JSON.stringify(name)} before it names this one`];
 }
 
 /** A profile that names no cluster is for the one whose configuration names it. Throws INVALID_ARGUMENT. */

@@ -12,12 +12,12 @@ import { createPrometheusMetrics } from '../../../common/telemetry/prometheus.ts
 import {
   agentSpecMessage,
   bindAgents,
-  enrol,
+  enroll,
   startFakeCluster,
 } from '../../../testkit/enrolled-cluster.ts';
 import { startTestServer } from '../../../testkit/running-server.ts';
 
-test('ENR-27 ENR-31 an enrolment token and a reviewer credential that went every way is in no database, log, audit line, answer or metric', async (t) => {
+test('ENR-27 ENR-31 an enrollment token and a reviewer credential that went every way is in no database, log, audit line, answer or metric', async (t) => {
   const cluster = await startFakeCluster(t);
   const lines: string[] = [];
   const stdout = new Writable({
@@ -42,29 +42,29 @@ test('ENR-27 ENR-31 an enrolment token and a reviewer credential that went every
   const [good, bad, second] = ['good', 'bad', 'second'].map((name) => cluster.addAgent(name));
   assert.ok(good !== undefined && bad !== undefined && second !== undefined);
   const madeUp = `e30.${Buffer.from('{"aud":["spire-server"]}').toString('base64url')}.${'y'.repeat(86)}`;
-  await noted(enrol(server, good));
+  await noted(enroll(server, good));
   await bindAgents(server.admin);
-  const agent = await enrol(server, good);
+  const agent = await enroll(server, good);
   // A review that quotes the token, and one that finds nobody; a refusal, and that from memory.
-  await noted(enrol(server, madeUp));
+  await noted(enroll(server, madeUp));
   cluster.api.tokens.set(madeUp, { username: '', audiences: [], error: `bad token ${madeUp}` });
-  await noted(enrol(server, madeUp));
+  await noted(enroll(server, madeUp));
   cluster.api.objects.set('namespaces/spire/pods/bad', { metadata: { uid: 'bad-uid' } });
-  await noted(enrol(server, bad));
+  await noted(enroll(server, bad));
   const pod = cluster.api.objects.get('namespaces/spire/pods/second') as unknown as {
     spec: object;
   };
   Object.assign(pod.spec, { serviceAccountName: 'other' });
-  await noted(enrol(server, second));
-  await noted(enrol(server, second));
+  await noted(enroll(server, second));
+  await noted(enroll(server, second));
   cluster.api.faults.push({ status: 403 });
-  await noted(enrol(server, good));
+  await noted(enroll(server, good));
   const bearer = { metadata: { authorization: `Bearer ${good}` }, timeoutMs: 5_000 };
   await noted(server.dial().unary(entryService.GetAuthorizedEntries, {}, bearer));
   await noted(server.dial(agent).unary(entryService.GetAuthorizedEntries, {}, bearer));
   const update = { name: 'agents', version: 1, spec: { ...agentSpecMessage, replay_limit: true } };
   await noted(server.admin.unary(service.UpdateProfile, update));
-  await noted(enrol(server, good));
+  await noted(enroll(server, good));
   const looks = [
     server.admin.unary(service.GetProfile, { name: 'agents' }),
     server.admin.unary(service.ListDrift, {}),
@@ -88,7 +88,7 @@ test('ENR-27 ENR-31 an enrolment token and a reviewer credential that went every
   assert.match(log, /"enrollment_code":"ENR_POD_SA_MISMATCH"/);
   assert.match(log, /bad token \[redacted\]/);
   assert.match(rendered, /sigil_enrollment_decisions\{[^}]*ENR_POD_SA_MISMATCH[^}]*\} 2/);
-  assert.ok(JSON.stringify(answers).includes('enrolment refused'));
+  assert.ok(JSON.stringify(answers).includes('enrollment refused'));
   for (const token of [good, bad, second, madeUp, cluster.reviewerToken]) {
     const secret = token.slice(-24);
     for (const [at, sink] of sinks.entries()) assert.ok(!sink.includes(secret), `sink ${at}`);

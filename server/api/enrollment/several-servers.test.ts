@@ -10,7 +10,7 @@ import { serverEnrollmentService as service } from '../../../common/rpc/services
 import { serverWatchService } from '../../../common/rpc/services/server-watch.ts';
 import {
   bindAgents,
-  enrol,
+  enroll,
   agentSpecMessage,
   startFakeCluster,
 } from '../../../testkit/enrolled-cluster.ts';
@@ -71,7 +71,7 @@ await withPostgres('two servers on one PostgreSQL, and a profile', (postgres: Te
     const b = await startFleetMember(t, where, cluster.plugin);
     // The first of the two signs at once; the second one waits until all know its authority.
     await bindAgents(a.server.admin);
-    const agent = a.server.dial(await enrol(a.server, token));
+    const agent = a.server.dial(await enroll(a.server, token));
     await sync(agent);
     const bearer = await nodeToken(agent);
     await untilCounted(b.server);
@@ -97,7 +97,7 @@ await withPostgres('two servers on one PostgreSQL, and a profile', (postgres: Te
     assert.equal(await a.beat(bearer), 401);
     await assert.rejects(nodeToken(agent), isOutdated);
 
-    const again = await enrol(a.server, token);
+    const again = await enroll(a.server, token);
     await Promise.all([a, b].map(({ server }) => eventually(() => sync(server.dial(again)))));
     const renewed = await nodeToken(a.server.dial(again));
     assert.deepEqual(await Promise.all([a.beat(renewed), b.beat(renewed)]), [200, 200]);

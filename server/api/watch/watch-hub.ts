@@ -24,7 +24,7 @@ interface WatchHubOptions {
     ): { readonly serialNumber: string; readonly selectors: readonly Selector[] } | undefined;
   };
   readonly clock: Clock;
-  /** True for an agent whose enrolment is of a version that is not in force. */
+  /** True for an agent whose enrollment is of a version that is not in force. */
   readonly mustReattest?: (id: SpiffeId) => boolean;
 }
 

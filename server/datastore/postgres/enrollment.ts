@@ -15,7 +15,7 @@ import type { Database } from './database.ts';
 import { readPage } from './paging.ts';
 import type { Transaction } from './transaction.ts';
 
-/** Enrolment profiles in PostgreSQL; one writer at a time. */
+/** Enrollment profiles in PostgreSQL; one writer at a time. */
 export class PostgresEnrollment implements EnrollmentStore {
   readonly #database: Database;
 

@@ -1,6 +1,6 @@
 /**
  * Which API server a profile is bound to, as fixed as the rest of what was bound; and when the database
- * was put back from a backup: what it says of used enrolment tokens ends there.
+ * was put back from a backup: what it says of used enrollment tokens ends there.
  */
 export const apiServerSchema = `
   ALTER TABLE enrollment_profiles ADD COLUMN api_server TEXT NOT NULL DEFAULT '';

@@ -102,7 +102,7 @@ export function holdDatabase(path: string): { release(): void } {
 }
 
 /**
- * Writes down that the database was put back now: what it says of used enrolment tokens is as old as the
+ * Writes down that the database was put back now: what it says of used enrollment tokens is as old as the
  * copy. Returns how many profiles in force have a replay limit, whose agents that concerns.
  */
 export function noteRestore(path: string, nowMs: number): number {

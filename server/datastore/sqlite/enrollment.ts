@@ -16,7 +16,7 @@ import type { SqliteChanges } from './changes.ts';
 import type { Connection } from './connection.ts';
 import { readPage } from './paging.ts';
 
-/** Enrolment profiles in SQLite. */
+/** Enrollment profiles in SQLite. */
 export class SqliteEnrollment implements EnrollmentStore {
   readonly #connection: Connection;
   readonly #changes: SqliteChanges;

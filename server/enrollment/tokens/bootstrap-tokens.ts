@@ -37,7 +37,7 @@ interface ClusterTokenWish {
   readonly ttlSeconds: number;
   readonly maxUses: number;
   readonly description: string;
-  /** The enrolment profile that its agents are enrolled by; empty for none. */
+  /** The enrollment profile that its agents are enrolled by; empty for none. */
   readonly profile: string;
   readonly aliasId?: SpiffeId;
 }

@@ -67,7 +67,7 @@ test('ENR-26 the own token, which opens the API, tells whether its audiences are
   assert.equal(await probe('Bearer own'), 'api');
 });
 
-test('ENR-26 a token that was made for enrolment must not open the API', async () => {
+test('ENR-26 a token that was made for enrollment must not open the API', async () => {
   const { path, token } = tokenFile('spire-server');
   api.tokens.set(token, tokenFor('spire-server'));
   assert.equal(await probe(undefined, path), 'separate');

@@ -11,8 +11,8 @@ import { ownClaims } from './token-claims.ts';
 export type AudienceVerdict = 'separate' | 'api' | 'unknown';
 
 /**
- * Asks without any agent. Best with a token that was made for enrolment, which must not open the API;
- * else with the token that this server opens the API with, which must not be one for enrolment: tokens
+ * Asks without any agent. Best with a token that was made for enrollment, which must not open the API;
+ * else with the token that this server opens the API with, which must not be one for enrollment: tokens
  * that are made for the API are made for all its audiences. Throws UNAVAILABLE and what a file or the
  * API server refuses.
  */

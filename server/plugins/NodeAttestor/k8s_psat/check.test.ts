@@ -82,7 +82,7 @@ const enrolled = {
 };
 const inSigil = `bind a Role in namespace sigil with the rule`;
 
-test('a cluster with an enrolment profile needs to read service accounts, DaemonSets and pods of its namespaces too', async () => {
+test('a cluster with an enrollment profile needs to read service accounts, DaemonSets and pods of its namespaces too', async () => {
   const plain = (await check()).map(({ what }) => what);
   const more = (await check(enrolled)).map(({ what }) => what);
   assert.deepEqual(

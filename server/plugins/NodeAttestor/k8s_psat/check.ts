@@ -66,7 +66,7 @@ function rightsForProfiles(allowed: readonly string[]) {
   return (namespace: string): NeededRight[] => {
     const accounts = allowed.filter((account) => account.startsWith(`${namespace}:`));
     const names = new Set(accounts.map((account) => account.slice(namespace.length + 1)));
-    const cannot = 'without it no enrolment profile can be bound, nor pods be compared with it:';
+    const cannot = 'without it no enrollment profile can be bound, nor pods be compared with it:';
     return [
       ...[...names].map((name) => ({
         verb: 'get',

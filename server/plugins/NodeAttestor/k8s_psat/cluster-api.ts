@@ -11,7 +11,7 @@ interface TokenStatus {
   readonly authenticated: boolean;
   readonly username: string;
   readonly extra: Readonly<Record<string, unknown>>;
-  /** All of it, for enrolment profiles. */
+  /** All of it, for enrollment profiles. */
   readonly raw: unknown;
 }
 
@@ -63,7 +63,7 @@ export async function reviewToken(
 
 /**
  * True when the API server takes the token for one of its own: then agents could call the API with it,
- * and every pod could enrol with the token it has anyway. Throws when the API server cannot be asked.
+ * and every pod could enroll with the token it has anyway. Throws when the API server cannot be asked.
  */
 export async function isApiToken(
   api: KubeCalls,

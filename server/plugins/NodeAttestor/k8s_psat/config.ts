@@ -12,10 +12,10 @@ const cluster = z.looseObject({
   allowed_pod_label_keys: z.array(z.string()).default([]),
   /** The agent ID names the pod in place of the node. */
   use_pod_uid_for_agent_id: z.boolean().default(false),
-  /** Ours: agents enrol by this profile, see docs/enrolment.md. Empty: as in SPIRE. */
+  /** Ours: agents enroll by this profile, see docs/enrollment.md. Empty: as in SPIRE. */
   enrollment_profile: z.string().default(''),
   /**
-   * Ours: a file with a token of the enrolment audience, such as one projected into the server's pod, to
+   * Ours: a file with a token of the enrollment audience, such as one projected into the server's pod, to
    * ask with at the start whether the API server takes it for its own. Empty: the server's own is used.
    */
   probe_token_path: z.string().default(''),
@@ -53,7 +53,7 @@ export const k8sPsatConfig = z
         add(`cluster ${JSON.stringify(name)} has both kube_config_file and reviewer: choose one`);
       }
       const misspelt = Object.keys(config).find(
-        (key) => key !== profileKey && /enrol|profile/i.test(key),
+        (key) => key !== profileKey && /enroll|profile/i.test(key),
       );
       if (misspelt !== undefined) {
         // SPIRE has no such key, and without its profile a cluster would be open as before.

@@ -470,7 +470,7 @@ test('a cluster without a profile has none any more once the configuration chang
   const profiles: string[][] = [];
   const setClusters = (all: readonly { readonly profile: string }[]) =>
     void profiles.push(all.map(({ profile }) => profile));
-  const enrollment = { setClusters, open: () => assert.fail('nobody enrols') };
+  const enrollment = { setClusters, open: () => assert.fail('nobody enrolls') };
   const host = { trustDomain: parseTrustDomain('zeta.test'), clock: systemClock, connect };
   for (const more of [{ enrollment_profile: 'agents' }, {}]) {
     const config = k8sPsat.config.parse({ clusters: { prod: { ...allowed, ...more } } });
@@ -479,7 +479,7 @@ test('a cluster without a profile has none any more once the configuration chang
   assert.deepEqual(profiles, [['agents'], []]);
 });
 
-test('with a profile nothing is asked of an API server that enrolment does not let be asked', async () => {
+test('with a profile nothing is asked of an API server that enrollment does not let be asked', async () => {
   const refusal = new Error('refused unasked');
   const setClusters = () => undefined;
   const openings = [

@@ -36,11 +36,11 @@ import {
   type ServiceAccount,
 } from './token-claims.ts';
 
-/** The enrolment profiles; server/enrollment has them. */
+/** The enrollment profiles; server/enrollment has them. */
 interface EnrollmentHost {
   /** All clusters that name a profile, also when the configuration changes. */
   setClusters(clusters: readonly EnrolledCluster[]): void;
-  /** Before anything is asked of the cluster. Rejects when nobody can enrol now, or not with this token. */
+  /** Before anything is asked of the cluster. Rejects when nobody can enroll now, or not with this token. */
   open(cluster: string, token: string): Promise<OpenEnrollment>;
 }
 
@@ -121,13 +121,13 @@ export const k8sPsat = definePlugin({
         if (cluster === undefined) {
           throw failure('INVALID_ARGUMENT', `not configured for cluster ${JSON.stringify(name)}`);
         }
-        const { trustDomain, clock, enrollment } = host;
+        const { trustDomain, clock, enrollment: gate } = host;
         const hasProfile = cluster.config.enrollment_profile !== '';
-        const enrolment = hasProfile ? await enrollment?.open(name, token) : undefined;
+        const enrollment = hasProfile ? await gate?.open(name, token) : undefined;
         const nowMs = clock.now();
-        const attempt = { ...cluster, name, trustDomain, nowMs, signal, enrolment };
-        if (enrolment === undefined) return attestAgent(attempt, token);
-        return enrolment.run(() => attestAgent(attempt, token));
+        const attempt = { ...cluster, name, trustDomain, nowMs, signal, enrollment };
+        if (enrollment === undefined) return attestAgent(attempt, token);
+        return enrollment.run(() => attestAgent(attempt, token));
       },
     };
   },
@@ -169,7 +169,7 @@ function enrolledOf(
   return [{ name, profile, audiences, kubeConfigFile, api, apiServers, probeAudience: probe }];
 }
 
-/** The order of the checks is SPIRE's; those of an enrolment profile come last. */
+/** The order of the checks is SPIRE's; those of an enrollment profile come last. */
 async function attestAgent(attempt: Attempt, token: string): Promise<NodeAttestation> {
   const { name, trustDomain, config } = attempt;
   const bearer = await bearerOf(attempt, token);
@@ -178,7 +178,7 @@ async function attestAgent(attempt: Attempt, token: string): Promise<NodeAttesta
     readNode(attempt.api, pod.nodeName, attempt.signal),
   );
   if (node.uid === '') throw failure('INTERNAL', `node UID is empty ${inCluster(name)}`);
-  const enrolled = await attempt.enrolment?.check(
+  const enrolled = await attempt.enrollment?.check(
     readingOf(attempt, token, bearer, pod, node),
     attempt.signal,
   );
@@ -269,7 +269,7 @@ interface Attempt extends Cluster {
   readonly trustDomain: TrustDomain;
   readonly nowMs: number;
   readonly signal: AbortSignal;
-  readonly enrolment: OpenEnrollment | undefined;
+  readonly enrollment: OpenEnrollment | undefined;
 }
 
 interface Bearer {

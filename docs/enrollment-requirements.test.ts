@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 const root = new URL('..', import.meta.url).pathname;
-const text = readFileSync(new URL('enrolment-requirements.md', import.meta.url), 'utf8');
+const text = readFileSync(new URL('enrollment-requirements.md', import.meta.url), 'utf8');
 const numbers = [...text.matchAll(/^\| ((?:ENR|SA)-\d+) +\| \S/gm)].map(
   ([, number]) => number ?? '',
 );

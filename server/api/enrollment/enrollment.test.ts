@@ -10,7 +10,7 @@ import { serverEnrollmentService as service } from '../../../common/rpc/services
 import {
   agentSpecMessage,
   bindAgents,
-  enrol,
+  enroll,
   startFakeCluster,
   type FakeCluster,
 } from '../../../testkit/enrolled-cluster.ts';
@@ -27,7 +27,7 @@ async function setUp(t: TestContext, settings = '') {
   const cluster = await startFakeCluster(t);
   const refusals: LogFields[] = [];
   const warn = (text: string, fields: LogFields = {}) => {
-    if (text === 'Refused an enrolment') refusals.push(fields);
+    if (text === 'Refused an enrollment') refusals.push(fields);
   };
   const server = await startTestServer(t, {
     plugins: cluster.plugin,
@@ -49,7 +49,7 @@ test('ENR-1 only the way of its mode makes an agent under a profile', async (t) 
   const ways = async () => {
     const joining = await joinToken(server);
     const results = await Promise.allSettled([
-      enrol(server, token),
+      enroll(server, token),
       attestWithToken(server, joining),
     ]);
     return results.map(({ status }) => status);
@@ -66,7 +66,7 @@ test('ENR-1 only the way of its mode makes an agent under a profile', async (t) 
   assert.deepEqual(codes(), ['ENR_MODE_MISMATCH']);
 });
 
-test('ENR-3 an enrolment token is no credential for any method of agents', async (t) => {
+test('ENR-3 an enrollment token is no credential for any method of agents', async (t) => {
   const { cluster, server } = await setUp(t);
   const token = cluster.addAgent('agent-1');
   const options = { timeoutMs, metadata: { authorization: `Bearer ${token}` } };
@@ -93,13 +93,13 @@ test('ENR-3 an enrolment token is no credential for any method of agents', async
   ]);
 });
 
-test('an enrolment costs one token review, one pod and one node, and the first one a probe', async (t) => {
+test('an enrollment costs one token review, one pod and one node, and the first one a probe', async (t) => {
   const { cluster, server } = await setUp(t);
   const token = cluster.addAgent('agent-1');
   await bindAgents(server.admin);
   const costs = async () => {
     const before = cluster.api.requests.length;
-    await enrol(server, token);
+    await enroll(server, token);
     return cluster.api.requests.slice(before).map(({ method, path }) => `${method} ${path}`);
   };
   const review = 'POST /apis/authentication.k8s.io/v1/tokenreviews';
@@ -112,12 +112,12 @@ test('a banned agent in a loop, whose token is good, does not reach the API serv
   const { cluster, server } = await setUp(t, 'enrollment { refusals_per_second = 1 }');
   const token = cluster.addAgent('agent-1');
   await bindAgents(server.admin);
-  await enrol(server, token);
+  await enroll(server, token);
   const path = '/spire/agent/k8s_psat/prod/agent-1-node-uid';
   const id = { trust_domain: 'zeta.test', path };
   await server.admin.unary(agentService.BanAgent, { id }, { timeoutMs });
   const before = cluster.api.requests.length;
-  const results = await Promise.allSettled(Array.from({ length: 60 }, () => enrol(server, token)));
+  const results = await Promise.allSettled(Array.from({ length: 60 }, () => enroll(server, token)));
   assert.ok(results.every(({ status }) => status === 'rejected'));
   // Three requests each, for 25 and the few whose place came back meanwhile.
   const requests = cluster.api.requests.length - before;
@@ -128,11 +128,11 @@ test('ENR-5 a token is not shown to another API server that the reviewer was poi
   const { cluster, server, codes } = await setUp(t);
   const token = cluster.addAgent('agent-1');
   await bindAgents(server.admin);
-  const agent = server.dial(await enrol(server, token));
+  const agent = server.dial(await enroll(server, token));
   const other = await startFakeCluster(t);
   other.addAgent('agent-1');
   copyFileSync(other.kubeConfigFile, cluster.kubeConfigFile);
-  await assert.rejects(enrol(server, token), { code: 'FAILED_PRECONDITION' });
+  await assert.rejects(enroll(server, token), { code: 'FAILED_PRECONDITION' });
   assert.deepEqual(codes(), ['ENR_API_SERVER_MISMATCH']);
   assert.deepEqual(other.api.requests, []);
   // Who is enrolled goes on; operators see what was bound, and that it is another one now.
@@ -152,13 +152,13 @@ test('ENR-19 two pods of one node: the second is refused under a profile, and ta
   const { cluster, server, codes } = await setUp(t);
   const tokens = ['agent-1', 'agent-2'].map((name) => cluster.addAgent(name, 'shared'));
   await bindAgents(server.admin);
-  const [first, second] = tokens.map((token) => () => enrol(server, token));
+  const [first, second] = tokens.map((token) => () => enroll(server, token));
   await first!();
   await assert.rejects(second!(), { code: 'FAILED_PRECONDITION' });
   assert.deepEqual(codes(), ['ENR_NODE_OCCUPIED']);
   const plugins = cluster.plugin.replace(/enrollment_profile = ".*"/, '');
   const plain = await startTestServer(t, { plugins });
-  for (const token of tokens) await enrol(plain, token);
+  for (const token of tokens) await enroll(plain, token);
 });
 
 interface Race {
@@ -221,10 +221,10 @@ for (const { what, at, happens, code, then } of races) {
       cluster.api.meanwhile = undefined;
       await happens(server, cluster);
     };
-    await assert.rejects(enrol(server, token), { code });
+    await assert.rejects(enroll(server, token), { code });
     const { agents } = await server.admin.unary(agentService.ListAgents, {});
     assert.deepEqual(agents, []);
-    const outcome = await enrol(server, token).then(
+    const outcome = await enroll(server, token).then(
       () => 'enrolled',
       (error: unknown) => (hasCode(error, 'PERMISSION_DENIED') ? error.code : String(error)),
     );
@@ -232,7 +232,7 @@ for (const { what, at, happens, code, then } of races) {
   });
 }
 
-test('ENR-26 in production a server does not start while the API server takes the enrolment audience for its own', async (t) => {
+test('ENR-26 in production a server does not start while the API server takes the enrollment audience for its own', async (t) => {
   const { cluster, server } = await setUp(t, 'enrollment { production = true }');
   cluster.addAgent('agent-1');
   await bindAgents(server.admin);
@@ -243,6 +243,6 @@ test('ENR-26 in production a server does not start while the API server takes th
   cluster.api.tokens.set(cluster.reviewerToken, { ...own, audiences: [...api, 'spire-server'] });
   await assert.rejects(server.restart(), {
     code: 'FAILED_PRECONDITION',
-    message: /^enrolment audience is one of the API server: "spire-server" of "agents"/,
+    message: /^enrollment audience is one of the API server: "spire-server" of "agents"/,
   });
 });

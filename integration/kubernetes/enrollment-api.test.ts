@@ -1,4 +1,4 @@
-// What enrolment asks of whom: the API server as witness, one that was swapped, one that says exotic things.
+// What enrollment asks of whom: the API server as witness, one that was swapped, one that says exotic things.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
@@ -11,7 +11,7 @@ import { RunningServer, startServer } from '../local/harness/server.ts';
 import { Workspace } from '../local/harness/workspace.ts';
 import { createKubePki } from '../../testkit/kube-pki.ts';
 import { reasonToSkip } from './cluster/cluster.ts';
-import { attestOnce, syncOnce, type Enrolled } from './enrol.ts';
+import { attestOnce, syncOnce, type Enrolled } from './enroll.ts';
 import { EnrolledCluster, namespace } from './enrolled-cluster.ts';
 import { codeOf, costOf } from './refusals.ts';
 import { TokenWebhook, type WebhookUser } from './token-webhook.ts';
@@ -172,7 +172,7 @@ suite('enrolment and its API server', { skip: reasonToSkip(), timeout: 1_200_000
     assert.equal(relay.connections(), 0);
   });
 
-  test('a storm of refused enrolments costs the API server what was promised and no more, and hurts no other cluster', async () => {
+  test('a storm of refused enrollments costs the API server what was promised and no more, and hurts no other cluster', async () => {
     await k8s.pod('calm', { node: 'n3' });
     const honest = await k8s.token('calm');
     // The first of a profile also asks for its audience.
@@ -180,10 +180,10 @@ suite('enrolment and its API server', { skip: reasonToSkip(), timeout: 1_200_000
     const attempts = 200;
     const askedBefore = webhook.asked.length;
     const startMs = performance.now();
-    let calmEnrolments = 0;
+    let calmEnrollments = 0;
     let ended = false;
     const calm = async () => {
-      for (; !ended || calmEnrolments < 5; calmEnrolments++) await attest(honest, 'calm');
+      for (; !ended || calmEnrollments < 5; calmEnrollments++) await attest(honest, 'calm');
     };
     const flood = async () => {
       const results: PromiseSettledResult<unknown>[] = [];
@@ -210,14 +210,14 @@ suite('enrolment and its API server', { skip: reasonToSkip(), timeout: 1_200_000
     );
     assert.equal(new Set(garbage).size, garbage.length, 'no token is asked about twice');
     assert.deepEqual(cost, {
-      reviews: garbage.length + calmEnrolments,
-      pods: calmEnrolments,
-      nodes: calmEnrolments,
+      reviews: garbage.length + calmEnrollments,
+      pods: calmEnrollments,
+      nodes: calmEnrollments,
     });
-    const said = server.process.output.match(/Refusing enrolments of a cluster unasked/g);
+    const said = server.process.output.match(/Refusing enrollments of a cluster unasked/g);
     assert.equal(said?.length, 1);
     // A good agent of the flooded cluster waits with the others for a place, and gets one.
-    await eventually('a good agent of the flooded cluster enrols', () =>
+    await eventually('a good agent of the flooded cluster enrolls', () =>
       attest(honest, 'flooded').then(
         () => true,
         () => undefined,
@@ -225,7 +225,7 @@ suite('enrolment and its API server', { skip: reasonToSkip(), timeout: 1_200_000
     );
   });
 
-  test('ENR-26 an audience of the API server that nobody named is found by asking it, at the first enrolment and at start', async () => {
+  test('ENR-26 an audience of the API server that nobody named is found by asking it, at the first enrollment and at start', async () => {
     const probe = workspace.path('probe-token');
     writeFileSync(probe, await k8s.token('agent-1', 'spire-agent', [unlisted]));
     await k8s.writeReviewer(reviewerOf('asking'));
@@ -261,7 +261,7 @@ suite('enrolment and its API server', { skip: reasonToSkip(), timeout: 1_200_000
       await assert.rejects(refused.start());
       assert.match(
         refused.process.output,
-        /enrolment audience is one of the API server: \\?"https:\/\/oidc\.cluster\.test\\?" of \\?"asking\\?"/,
+        /enrollment audience is one of the API server: \\?"https:\/\/oidc\.cluster\.test\\?" of \\?"asking\\?"/,
       );
       assert.equal((await refused.process.ended()).code, 1);
     }
@@ -269,7 +269,7 @@ suite('enrolment and its API server', { skip: reasonToSkip(), timeout: 1_200_000
     await warned.start();
     assert.match(
       warned.process.output,
-      /The enrolment audience is one of the API server.*oidc\.cluster\.test/,
+      /The enrollment audience is one of the API server.*oidc\.cluster\.test/,
     );
     assert.equal(await attempt(warned), 'ENR_AUDIENCE_NOT_SEPARATE heals');
     await warned.process.stop();

@@ -46,7 +46,7 @@ suite('enrolment profiles on a real node', { skip: reasonToSkip(), timeout: 1_20
   async function enrolledAfter(cause: () => Promise<unknown>): Promise<void> {
     const had = await count(accepted);
     await cause();
-    await eventually('an agent enrols', async () => when((await count(accepted)) > had), {
+    await eventually('an agent enrolls', async () => when((await count(accepted)) > had), {
       deadlineMs: 90_000,
       everyMs: 300,
     });
@@ -71,9 +71,9 @@ suite('enrolment profiles on a real node', { skip: reasonToSkip(), timeout: 1_20
     return /sha256:([0-9a-f]{64})$/.exec(imageId)?.[1] ?? 'none';
   }
 
-  /** Applies the overlay of docs/enrolment.md that binds what was approved beforehand. */
+  /** Applies the overlay of docs/enrollment.md that binds what was approved beforehand. */
   async function applyOptIn(digest: string): Promise<void> {
-    const text = readFileSync(here('../../docs/enrolment.md'), 'utf8');
+    const text = readFileSync(here('../../docs/enrollment.md'), 'utf8');
     const [, overlay = ''] = /^```yaml\n(resources: [^]*?)^```$/m.exec(text) ?? [];
     const folder = join(sigil.cluster.folder, 'opt-in');
     mkdirSync(folder);
@@ -190,7 +190,7 @@ suite('enrolment profiles on a real node', { skip: reasonToSkip(), timeout: 1_20
     });
   });
 
-  test('a real spire-agent enrols under the profile', async () => {
+  test('a real spire-agent enrolls under the profile', async () => {
     const folder = spire.agent[0]?.replace(/\/[^/]+$/, '') ?? '';
     const container = {
       name: 'sigil-agent',

@@ -13,7 +13,7 @@ import { Workspace } from '../local/harness/workspace.ts';
 import { freePort } from '../local/harness/free-port.ts';
 import { spire } from '../spire/peers.ts';
 import { reasonToSkip } from './cluster/cluster.ts';
-import { attestOnce, callWithBearer, syncOnce, type Enrolled } from './enrol.ts';
+import { attestOnce, callWithBearer, syncOnce, type Enrolled } from './enroll.ts';
 import { account, approved, EnrolledCluster, type PodOptions } from './enrolled-cluster.ts';
 import { codeOf as refusalCodeOf, costOf } from './refusals.ts';
 

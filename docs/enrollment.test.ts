@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { enrollmentCodes } from '../server/enrollment/enrollment-codes.ts';
 
-const text = readFileSync(new URL('enrolment.md', import.meta.url), 'utf8');
+const text = readFileSync(new URL('enrollment.md', import.meta.url), 'utf8');
 
 test('the table of codes says what the code says, row by row', () => {
   const rows = [...text.matchAll(/^\| `(ENR_\w+)` +\| (.+?) +\| (yes|no) +\| (.+?) +\|$/gm)].map(
