@@ -176,7 +176,7 @@ test(
 );
 
 test(
-  'F103: a caller that nothing matches is refused once a sync has looked for it',
+  'a caller that nothing matches is refused once a sync has looked for it',
   { timeout: 20_000 },
   async (t) => {
     const { dial, server, start } = await createWorld(t);
@@ -190,7 +190,7 @@ test(
 );
 
 test(
-  'F105: health does not depend on workload attestors, nor on an SVID on the disk',
+  'health does not depend on workload attestors, nor on an SVID on the disk',
   { timeout: 20_000 },
   async (t) => {
     const { agent, dial } = await createServing(t, { HOST_PROC: '/nowhere' });
@@ -201,7 +201,7 @@ test(
 );
 
 test(
-  'F103: the socket answers Unavailable with the reason while the server is away',
+  'the socket answers Unavailable with the reason while the server is away',
   { timeout: 20_000 },
   async (t) => {
     const { dial, server, start } = await createWorld(t);
@@ -226,7 +226,7 @@ test(
   },
 );
 
-test('F103: a call without the security header is refused', { timeout: 20_000 }, async (t) => {
+test('a call without the security header is refused', { timeout: 20_000 }, async (t) => {
   const { dial, start } = await createWorld(t);
   await start();
   const stream = dial().open(workloadService.FetchX509SVID);
@@ -239,7 +239,7 @@ test('F103: a call without the security header is refused', { timeout: 20_000 },
   assert.equal(error.message, 'security header missing from request');
 });
 
-test('F103: identities stay served while the server is away', { timeout: 20_000 }, async (t) => {
+test('identities stay served while the server is away', { timeout: 20_000 }, async (t) => {
   const { dial, server } = await createServing(t);
   await next(fetchSvids(dial()));
   await server.stop();
@@ -324,7 +324,7 @@ for (const code of ['AGENT_NOT_ATTESTED', 'AGENT_MUST_REATTEST'] as const) {
 }
 
 test(
-  'F123: a new CA reaches workloads before its first leaf, and no stream sees a gap',
+  'a new CA reaches workloads before its first leaf, and no stream sees a gap',
   { timeout: 20_000 },
   async (t) => {
     const { dial, server } = await createServing(t);
@@ -419,7 +419,7 @@ const kubeletIsDown: WorkloadAttestor = {
 };
 
 test(
-  'F050 one attestor fails: what the other says is served, and who lacks the rest is told of both',
+  'one attestor fails: what the other says is served, and who lacks the rest is told of both',
   { timeout: 20_000 },
   async (t) => {
     const { dial, server, start } = await createWorld(t);
@@ -449,7 +449,7 @@ test(
 );
 
 test(
-  'F050 when every attestor fails the callers are told to come again, over both APIs',
+  'when every attestor fails the callers are told to come again, over both APIs',
   { timeout: 20_000 },
   async (t) => {
     const { dial, server, start } = await createWorld(t);

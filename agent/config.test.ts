@@ -68,7 +68,7 @@ agent {
 plugins {}
 ${rest}`;
 
-test('F155: SPIRE’s sample loads unchanged, and as the JSON that its Helm chart writes', () => {
+test('SPIRE’s sample loads unchanged, and as the JSON that its Helm chart writes', () => {
   const config = load(spireSample);
   assert.deepEqual(
     [config.trustDomain, config.server, config.trustBundle, config.log, config.socketPath],
@@ -236,7 +236,7 @@ test('what breaks a rule is refused with the key and the rule', () => {
   assert.match(faults.join(), /Statsd.*address: must be a host and a port/);
 });
 
-test('F152: keys of real files that nobody knows are refused by name', () => {
+test('keys of real files that nobody knows are refused by name', () => {
   for (const key of ['trust_bundle_refresh_hint = "5m"', 'retry_bootstrap = true']) {
     const [fault = '', ...others] = faultsOf(() =>
       load(minimal(`insecure_bootstrap = true\n${key}`)),
@@ -246,7 +246,7 @@ test('F152: keys of real files that nobody knows are refused by name', () => {
   }
 });
 
-test('F159: a public socket above the admin socket is refused, whatever way the path is written', () => {
+test('a public socket above the admin socket is refused, whatever way the path is written', () => {
   const at = (socket: string, admin: string) => () =>
     load(
       minimal(`insecure_bootstrap = true socket_path = "${socket}" admin_socket_path = "${admin}"`),
@@ -257,7 +257,7 @@ test('F159: a public socket above the admin socket is refused, whatever way the 
   assert.equal(at('/run/s/api.sock', '/run/s2/admin.sock')().adminSocketPath, '/run/s2/admin.sock');
 });
 
-test('F158: of the sources of trust exactly one is taken, and plain HTTP only over a Unix socket', () => {
+test('of the sources of trust exactly one is taken, and plain HTTP only over a Unix socket', () => {
   const url = 'trust_bundle_url = "http://h/b" trust_bundle_unix_socket = "/s"';
   const workloadApi = 'trust_bundle_spiffe_workload_api = "unix:///s"';
   const sources: readonly (readonly [string, string])[] = [

@@ -1,4 +1,4 @@
-// `npm run bench:outages [-- --times 5] [-- --seconds 90]` (F098): pairs of real Envoys whose agent goes away for longer
+// `npm run bench:outages [-- --times 5] [-- --seconds 90]`: pairs of real Envoys whose agent goes away for longer
 // than their certificates live, killed and stopped in turn, again and again. Fails when an Envoy has no valid certificate
 // 20 s after the agent is back, or when a request between the two of a pair does not get through then.
 import { setTimeout as sleep } from 'node:timers/promises';

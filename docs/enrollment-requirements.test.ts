@@ -20,7 +20,7 @@ for (const path of globSync('**/*.test.ts', { cwd: root, exclude: ['node_modules
 /** At the beginning of a name: what `test` or `suite` is given, or what a row of a table of tests begins with. */
 function numbersIn(source: string): readonly string[] {
   const names = source.matchAll(
-    /(?:\b(?:test|suite)\(|\[|\bwhat:)\s*['"`]((?:(?:ENR|SA|F)-?\d+ ?)+)/g,
+    /(?:\b(?:test|suite)\(|\[|\bwhat:)\s*['"`]((?:(?:ENR|SA)-\d+ ?)+)/g,
   );
   return [...names].flatMap(([, found = '']) => found.match(/(?:ENR|SA)-\d+/g) ?? []);
 }
@@ -48,7 +48,7 @@ test('a name is read as it is written, and a comment or a text in a test is no n
   const source = `
     test('ENR-1 ENR-2 SA-3 a name', () => {}); suite(\`SA-4 \${x}\`, () => {});
     const rows = [['ENR-5 SA-6', 'code']]; test(
-      'ENR-13 F2 broken by the formatter', () => {});
+      'ENR-13 broken by the formatter', () => {});
     // test ENR-7; see 'ENR-8'
     assert.equal(x, 'ENR-9');`;
   const found = ['ENR-1', 'ENR-2', 'SA-3', 'SA-4', 'ENR-5', 'SA-6', 'ENR-13'];

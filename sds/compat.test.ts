@@ -1,4 +1,4 @@
-// SPIRE 1.15: every check of pkg/agent/endpoints/sdsv3/handler_test.go, numbered B01 to B37.
+// SPIRE 1.15: every check of pkg/agent/endpoints/sdsv3/handler_test.go.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SpiffeError } from '../common/errors/spiffe-error.ts';
@@ -63,70 +63,70 @@ const aliasClash = { ...compat, default_bundle_name: 'ALL', disable_spiffe_cert_
 
 const rows: readonly Row[] = [
   {
-    title: 'B01 no names at 1.17: own roots, federated roots, certificate',
+    title: 'no names at 1.17: own roots, federated roots, certificate',
     names: [],
     node: aNode(old),
     expected: [own(td, 'rootca'), foreign('rootca'), cert(workload)],
   },
   {
-    title: 'B02 no names at 1.18: own validator, federated validator, certificate',
+    title: 'no names at 1.18: own validator, federated validator, certificate',
     names: [],
     node: aNode(current),
     expected: [own(td, 'spiffe'), foreign('spiffe'), cert(workload)],
   },
   {
-    title: 'B03 own trust domain at 1.17: plain roots',
+    title: 'own trust domain at 1.17: plain roots',
     names: [td],
     node: aNode(old),
     expected: [own(td, 'rootca')],
   },
   {
-    title: 'B04 own trust domain at 1.18: the SPIFFE validator with that domain only',
+    title: 'own trust domain at 1.18: the SPIFFE validator with that domain only',
     names: [td],
     node: aNode(current),
     expected: [own(td, 'spiffe')],
   },
   {
-    title: 'B05 own trust domain from a Node without a version: the SPIFFE validator',
+    title: 'own trust domain from a Node without a version: the SPIFFE validator',
     names: [td],
     node: aNode(),
     expected: [own(td, 'spiffe')],
     streamOnly: true,
   },
   {
-    title: 'B06 ROOTCA at 1.18: the SPIFFE validator named ROOTCA',
+    title: 'ROOTCA at 1.18: the SPIFFE validator named ROOTCA',
     names: ['ROOTCA'],
     node: aNode(current),
     expected: [own('ROOTCA', 'spiffe')],
     streamOnly: true,
   },
   {
-    title: 'B07 a federated trust domain at 1.17: its plain roots',
+    title: 'a federated trust domain at 1.17: its plain roots',
     names: [federatedTd],
     node: aNode(old),
     expected: [foreign('rootca')],
   },
   {
-    title: 'B08 a federated trust domain at 1.18: the SPIFFE validator with that domain only',
+    title: 'a federated trust domain at 1.18: the SPIFFE validator with that domain only',
     names: [federatedTd],
     node: aNode(current),
     expected: [foreign('spiffe')],
   },
   {
-    title: 'B09 a SPIFFE ID at 1.17: the certificate under that name',
+    title: 'a SPIFFE ID at 1.17: the certificate under that name',
     names: [workload],
     node: aNode(old),
     expected: [cert(workload)],
   },
   {
-    title: 'B10 a SPIFFE ID at 1.18: the same certificate',
+    title: 'a SPIFFE ID at 1.18: the same certificate',
     names: [workload],
     node: aNode(current),
     expected: [cert(workload)],
     streamOnly: true,
   },
   {
-    title: 'B11 ALL at 1.17 is an internal error',
+    title: 'ALL at 1.17 is an internal error',
     names: ['ALL'],
     node: aNode(old),
     refused: {
@@ -135,7 +135,7 @@ const rows: readonly Row[] = [
     },
   },
   {
-    title: 'B12 ALL at 1.18: one validator with both trust domains, sorted',
+    title: 'ALL at 1.18: one validator with both trust domains, sorted',
     names: ['ALL'],
     node: aNode(current),
     expected: [
@@ -143,14 +143,14 @@ const rows: readonly Row[] = [
     ],
   },
   {
-    title: 'B13 default at 1.17: the certificate named default',
+    title: 'default at 1.17: the certificate named default',
     names: ['default'],
     node: aNode(old),
     expected: [cert('default')],
     streamOnly: true,
   },
   {
-    title: 'B14 an unknown SPIFFE ID is refused by name',
+    title: 'an unknown SPIFFE ID is refused by name',
     names: ['spiffe://domain.test/WHATEVER'],
     node: aNode(current),
     refused: {
@@ -160,80 +160,80 @@ const rows: readonly Row[] = [
     },
   },
   {
-    title: 'B15 validation switched off by configuration: plain roots at 1.18',
+    title: 'validation switched off by configuration: plain roots at 1.18',
     config: disabled,
     names: [td],
     node: aNode(current),
     expected: [own(td, 'rootca')],
   },
   {
-    title: 'B16 ALL as the default bundle name leaves default alone',
+    title: 'ALL as the default bundle name leaves default alone',
     config: aliasClash,
     names: ['default'],
     node: aNode(current),
     expected: [cert('default')],
   },
   {
-    title: 'B17 ALL as the default bundle name means the own bundle only',
+    title: 'ALL as the default bundle name means the own bundle only',
     config: aliasClash,
     names: ['ALL'],
     node: aNode(current),
     expected: [own('ALL', 'rootca')],
   },
   {
-    title: 'B18 node metadata true: plain roots',
+    title: 'node metadata true: plain roots',
     names: [td],
     node: aNode(current, true),
     expected: [own(td, 'rootca')],
   },
   {
-    title: 'B19 node metadata "true": plain roots',
+    title: 'node metadata "true": plain roots',
     names: [td],
     node: aNode(current, 'true'),
     expected: [own(td, 'rootca')],
   },
   {
-    title: 'B20 node metadata false: the SPIFFE validator',
+    title: 'node metadata false: the SPIFFE validator',
     names: [td],
     node: aNode(current, false),
     expected: [own(td, 'spiffe')],
   },
   {
-    title: 'B21 node metadata that is no bool is ignored: the SPIFFE validator',
+    title: 'node metadata that is no bool is ignored: the SPIFFE validator',
     names: [td],
     node: aNode(current, 'test'),
     expected: [own(td, 'spiffe')],
   },
   {
-    title: 'B22 switched off by configuration and by metadata "true": plain roots',
+    title: 'switched off by configuration and by metadata "true": plain roots',
     config: disabled,
     names: [td],
     node: aNode(current, 'true'),
     expected: [own(td, 'rootca')],
   },
   {
-    title: 'B23 switched off by configuration, metadata "false" opts in again',
+    title: 'switched off by configuration, metadata "false" opts in again',
     config: disabled,
     names: [td],
     node: aNode(current, 'false'),
     expected: [own(td, 'spiffe')],
   },
   {
-    title: 'B24 switched off by configuration, metadata false opts in again',
+    title: 'switched off by configuration, metadata false opts in again',
     config: disabled,
     names: [td],
     node: aNode(current, false),
     expected: [own(td, 'spiffe')],
   },
   {
-    title: 'B25 switched off by configuration, metadata that is no bool is ignored',
+    title: 'switched off by configuration, metadata that is no bool is ignored',
     config: disabled,
     names: [td],
     node: aNode(current, 'test'),
     expected: [own(td, 'rootca')],
   },
   {
-    title: 'B26 switched off by configuration, metadata that is a number is ignored',
+    title: 'switched off by configuration, metadata that is a number is ignored',
     config: disabled,
     names: [td],
     node: aNode(current, 5),
@@ -277,7 +277,7 @@ for (const row of rows.filter(({ refused }) => refused !== undefined)) {
   });
 }
 
-test('B09 the certificate is the chain and a PKCS#8 key as PEM blocks, leaf first', async () => {
+test('the certificate is the chain and a PKCS#8 key as PEM blocks, leaf first', async () => {
   const { served } = sdsBench(fixture(), compat);
   const stream = openSotw(served);
   stream.send({ resource_names: [workload], node: aNode(old) });
@@ -289,7 +289,7 @@ test('B09 the certificate is the chain and a PKCS#8 key as PEM blocks, leaf firs
   ]);
 });
 
-test('B27 a fetch has no version and no nonce, and echoes any type URL', async () => {
+test('a fetch has no version and no nonce, and echoes any type URL', async () => {
   const { served } = sdsBench(fixture(), compat);
   const response = await fetchSecrets(served, { resource_names: [workload], type_url: 'TYPEURL' });
   assert.equal(response.version_info, '');
@@ -297,7 +297,7 @@ test('B27 a fetch has no version and no nonce, and echoes any type URL', async (
   assert.equal(response.type_url, 'TYPEURL');
 });
 
-test('B28 a rotated X509-SVID is pushed without a request', async () => {
+test('a rotated X509-SVID is pushed without a request', async () => {
   const bench = sdsBench(fixture(1), compat);
   const stream = openSotw(bench.served);
   stream.send({ resource_names: [workload], node: aNode(current) });
@@ -311,7 +311,7 @@ test('B28 a rotated X509-SVID is pushed without a request', async () => {
   assert.notDeepEqual(summaries(second), summaries(first));
 });
 
-test('B29 a later request without Node and version keeps the Node that was seen', async () => {
+test('a later request without Node and version keeps the Node that was seen', async () => {
   const bench = sdsBench(fixture(1), compat);
   const stream = openSotw(bench.served);
   stream.send({ resource_names: [td], node: aNode(old) });
@@ -323,7 +323,7 @@ test('B29 a later request without Node and version keeps the Node that was seen'
   assert.deepEqual(shape(summaries(await stream.next())), [own(td, 'rootca')]);
 });
 
-test('B30 a NACK is not answered; the next message is the rotated certificate', async () => {
+test('a NACK is not answered; the next message is the rotated certificate', async () => {
   const bench = sdsBench(fixture(1), compat);
   const stream = openSotw(bench.served);
   stream.send({ resource_names: [workload], node: aNode(current) });
@@ -339,7 +339,7 @@ test('B30 a NACK is not answered; the next message is the rotated certificate', 
   assert.notDeepEqual(summaries(await stream.next()), summaries(first));
 });
 
-test('B31 a request before there is any data is answered with the first update', async () => {
+test('a request before there is any data is answered with the first update', async () => {
   const bench = sdsBench(undefined, compat);
   const stream = openSotw(bench.served);
   stream.send({ resource_names: [workload], node: aNode(current) });
@@ -348,7 +348,7 @@ test('B31 a request before there is any data is answered with the first update',
   assert.deepEqual(shape(summaries(await stream.next())), [cert(workload)]);
 });
 
-test('B32 an ACK gets no answer; other names with the same nonce get exactly those', async () => {
+test('an ACK gets no answer; other names with the same nonce get exactly those', async () => {
   const bench = sdsBench(fixture(), compat);
   const stream = openSotw(bench.served);
   stream.send({ resource_names: [workload], node: aNode(current) });
@@ -359,7 +359,7 @@ test('B32 an ACK gets no answer; other names with the same nonce get exactly tho
   assert.deepEqual(shape(summaries(await stream.next())), [own(td, 'spiffe')]);
 });
 
-test('B33 requests with another nonce change nothing', async () => {
+test('requests with another nonce change nothing', async () => {
   const bench = sdsBench(fixture(1), compat);
   const stream = openSotw(bench.served);
   stream.send({ resource_names: [workload], node: aNode(current) });
@@ -375,7 +375,7 @@ test('B33 requests with another nonce change nothing', async () => {
   assert.deepEqual(shape(summaries(await stream.next())), [cert(workload)]);
 });
 
-test('B34 when identities cannot be watched the stream ends with the error', async () => {
+test('when identities cannot be watched the stream ends with the error', async () => {
   const bench = sdsBench(undefined, compat);
   const stream = openSotw(bench.served);
   stream.send({ resource_names: [workload], node: aNode(current) });
@@ -389,7 +389,7 @@ test('B34 when identities cannot be watched the stream ends with the error', asy
 
 const oneOpen = { limits: { stream_opens_per_second: 1, stream_opens_burst: 1 } };
 
-test('B35 the second stream over the rate is refused with the method in the text', async () => {
+test('the second stream over the rate is refused with the method in the text', async () => {
   const bench = limited(oneOpen);
   const first = openSotw(bench.served, new FakePeer(1).peer);
   first.send({ resource_names: [workload], node: aNode(current) });
@@ -401,7 +401,7 @@ test('B35 the second stream over the rate is refused with the method in the text
   });
 });
 
-test('B36 the second fetch over the rate is refused', async () => {
+test('the second fetch over the rate is refused', async () => {
   const bench = limited({ limits: { fetches_per_second: 1, fetches_burst: 1 } });
   const request = { resource_names: [workload], node: aNode(current) };
   await fetchSecrets(bench.served, request, new FakePeer(1).peer);
@@ -411,7 +411,7 @@ test('B36 the second fetch over the rate is refused', async () => {
   });
 });
 
-test("B37 the agent's own process is not limited", async () => {
+test("the agent's own process is not limited", async () => {
   const ownPid = 99;
   const bench = limited(oneOpen, ownPid);
   for (const peer of [new FakePeer(ownPid), new FakePeer(ownPid), new FakePeer(ownPid)]) {

@@ -1,4 +1,4 @@
-// F095, measured without sockets: what the streams themselves cost.
+// Measured without sockets: what the streams themselves cost.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
@@ -70,7 +70,7 @@ const viewOf = (round: number) =>
     bundle: largeBundle(round),
   });
 
-test('F095 1,000 connections with 3 streams each and a bundle of 200 kB stay small', async () => {
+test('1,000 connections with 3 streams each and a bundle of 200 kB stay small', async () => {
   const config = {
     ack_wait: '0s',
     stall_after: '1h',

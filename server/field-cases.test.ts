@@ -24,7 +24,7 @@ const code = { ok: 0, invalidArgument: 3, notFound: 5, alreadyExists: 6 };
 type EntryInit = Init<spire.api.types.Entry>;
 
 // The agent itself has one more, its alias.
-test('F135: 20,000 entries reach an agent, and a later sync without news is below 1 MB', async (t) => {
+test('20,000 entries reach an agent, and a later sync without news is below 1 MB', async (t) => {
   const { server, agent } = await setUp(t);
   const numbers = Array.from({ length: 20_000 }, (_, at) => at);
   const selectors = ['a', 'b', 'c', 'd'].map((value) => ({ type: 'k8s', value: `label:${value}` }));
@@ -43,7 +43,7 @@ test('F135: 20,000 entries reach an agent, and a later sync without news is belo
   assert.ok(later.bytes < 1_000_000, `${later.bytes} bytes`);
 });
 
-test('F135: large entries come in pages that a client receives', async (t) => {
+test('large entries come in pages that a client receives', async (t) => {
   const { server, agent } = await setUp(t);
   const selectors = Array.from({ length: 12 }, (_, at) => ({
     type: 'k8s',
@@ -69,7 +69,7 @@ test('F135: large entries come in pages that a client receives', async (t) => {
   assert.equal(listed.filter((id) => /^e\d{1,3}$/.test(id)).length, 120);
 });
 
-test('F138: after random writes by ten, each of five agents has what the store has, notified or not', async (t) => {
+test('after random writes by ten, each of five agents has what the store has, notified or not', async (t) => {
   const silenced: { since: number | undefined } = { since: undefined };
   const { server, agent, store } = await setUp(t, silenced);
   const agents = [agent];
@@ -91,7 +91,7 @@ test('F138: after random writes by ten, each of five agents has what the store h
   await assertEqualToStore(agent, store());
 });
 
-test('F141: a selector is parted at its first colon, and comes back as it went in', async (t) => {
+test('a selector is parted at its first colon, and comes back as it went in', async (t) => {
   const { server } = await setUp(t);
   const values = [
     'pod-image:reg:5000/a@sha256:0a',
@@ -114,7 +114,7 @@ test('F141: a selector is parted at its first colon, and comes back as it went i
   }
 });
 
-test('F142: each item of a batch has its own status, and a duplicate comes with what is stored', async (t) => {
+test('each item of a batch has its own status, and a duplicate comes with what is stored', async (t) => {
   const { server } = await setUp(t);
   const [a, b] = [
     { type: 'unix', value: 'uid:1' },
@@ -138,7 +138,7 @@ test('F142: each item of a batch has its own status, and a duplicate comes with 
   );
 });
 
-test('F145: a hundred SVIDs minted at once while lists are masked all have every DNS name', async (t) => {
+test('a hundred SVIDs minted at once while lists are masked all have every DNS name', async (t) => {
   const { server, agent } = await setUp(t);
   const dns_names = ['*.a.test', 'b.test', 'xn--bcher-kva.test'];
   await create(server, [entryFor('web', { dns_names })]);
@@ -155,7 +155,7 @@ test('F145: a hundred SVIDs minted at once while lists are masked all have every
   );
 });
 
-test('F147: an agent gets no SVID for what is not its own, and only the key of a CSR counts', async (t) => {
+test('an agent gets no SVID for what is not its own, and only the key of a CSR counts', async (t) => {
   const { server, agent } = await setUp(t);
   await create(server, [
     entryFor('mine'),

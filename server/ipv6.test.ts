@@ -16,7 +16,7 @@ const whyNot = hasIpv6 ? false : 'this machine has no ::1';
 
 for (const address of ['::', '[::]', '::1', '[::1]']) {
   test(
-    `F151: the port, the bundle endpoint and health are served on ${address}`,
+    `the port, the bundle endpoint and health are served on ${address}`,
     { skip: whyNot },
     async (t) => {
       const port = await freePort();

@@ -7,7 +7,7 @@ interface FakeProcess {
   readonly cgroup?: string | undefined;
   readonly startTime?: number;
   readonly command?: string;
-  /** The forged file of F013; nothing may read it. */
+  /** A forged file; nothing may read it. */
   readonly mountinfo?: string;
 }
 

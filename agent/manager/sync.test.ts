@@ -46,7 +46,7 @@ function createWorld() {
   return { cache, clock, sync, views, world };
 }
 
-test('F128: bundles of 300 federated trust domains are fetched side by side, in less than 10 s', async () => {
+test('bundles of 300 federated trust domains are fetched side by side, in less than 10 s', async () => {
   const { cache, clock, sync } = createWorld();
   // Entries name what is to be fetched: the first sync learns of them.
   const startMs = clock.now();
@@ -58,7 +58,7 @@ test('F128: bundles of 300 federated trust domains are fetched side by side, in 
   assert.equal(cache.federatedNames().size, 300);
 });
 
-test('F128: one bundle that hangs voids none of the others, and its last good copy stays', async () => {
+test('one bundle that hangs voids none of the others, and its last good copy stays', async () => {
   const { clock, sync, views, world } = createWorld();
   const first = sync();
   await clock.advance(10_000);

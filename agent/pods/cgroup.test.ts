@@ -58,13 +58,13 @@ const rows: readonly Row[] = [
     C1,
   ],
   [
-    'F001 systemd, libpod',
+    'systemd, libpod',
     [`4:cpu:/kubepods.slice/kubepods-besteffort-pod${U1_}.slice/libpod-${C1}.scope`],
     U1,
     C1,
   ],
   [
-    'F001 systemd, no prefix',
+    'systemd, no prefix',
     [`4:cpu:/kubepods.slice/kubepods-besteffort-pod${U1_}.slice/${C1}.scope`],
     U1,
     C1,
@@ -100,13 +100,13 @@ const rows: readonly Row[] = [
     U1,
     C1,
   ],
-  ['F009 a prefix of the kubelet', [`0::/kubelet/kubepods/besteffort/pod${U1}/${C1}`], U1, C1],
-  ['F009 a prefix of the runtime', [`0::/k8s.io/kubepods/besteffort/pod${U1}/${C1}`], U1, C1],
+  ['a prefix of the kubelet', [`0::/kubelet/kubepods/besteffort/pod${U1}/${C1}`], U1, C1],
+  ['a prefix of the runtime', [`0::/k8s.io/kubepods/besteffort/pod${U1}/${C1}`], U1, C1],
   ['not under kubepods', [`0::/something/pod${U1}/${C1}`], U1, C1],
   ['minimal', [`0::/pod${U1}/${C1}`], U1, C1],
-  ['F002 kind, v1', [kindLine], U1, C1],
-  ['F002 kind, v1 and unified line', [kindLine, kindUnified], U1, C1],
-  ['F002 kind, reversed', [kindUnified, kindLine], U1, C1],
+  ['kind, v1', [kindLine], U1, C1],
+  ['kind, v1 and unified line', [kindLine, kindUnified], U1, C1],
+  ['kind, reversed', [kindUnified, kindLine], U1, C1],
   [
     'kind, v2 seen from the host',
     [
@@ -133,12 +133,12 @@ const rows: readonly Row[] = [
     C1,
   ],
   ['same pod as the agent', [`0::/../${C1}`], '', C1],
-  ['F005 CRI-O, no pod in the path', [`0::/../crio-${C1}.scope`], '', C1],
-  ['same container as the agent (F007)', ['0::/'], '', ''],
+  ['CRI-O, no pod in the path', [`0::/../crio-${C1}.scope`], '', C1],
+  ['same container as the agent', ['0::/'], '', ''],
   ['same pod, v1, one hierarchy unmanaged', [`4:memory:/../${C1}`, '3:rdma:/'], '', C1],
-  ['F015 static pod', [`0::/kubepods/burstable/pod${S1}/${C1}`], S1, C1],
+  ['static pod', [`0::/kubepods/burstable/pod${S1}/${C1}`], S1, C1],
   [
-    'F015 static pod, systemd',
+    'static pod, systemd',
     [
       `0::/kubepods.slice/kubepods-burstable.slice/kubepods-burstable-pod${S1}.slice/cri-containerd-${C1}.scope`,
     ],
@@ -226,7 +226,7 @@ const rows: readonly Row[] = [
     '',
   ],
   ['a path with colons and blanks', [`0::/a b:c/pod${U1}/${C1}`], U1, C1],
-  ['F018 no final newline and carriage returns', [`4:cpu:/kubepods/pod${U1}/${C1}\r`], U1, C1],
+  ['no final newline and carriage returns', [`4:cpu:/kubepods/pod${U1}/${C1}\r`], U1, C1],
 ];
 
 for (const [name, lines, podUid, containerId, known = []] of rows) {
@@ -264,12 +264,12 @@ for (const [name, lines, message] of conflicts) {
 const broken: readonly (readonly [string, string, string, RegExp])[] = [
   ['a removed cgroup', `0::/kubepods/pod${U1}/${C1} (deleted)`, 'ATTESTATION_FAILED', /going away/],
   [
-    'F018 a line with one colon',
+    'a line with one colon',
     '11:hugetlb',
     'INTERNAL',
     /^unable to obtain cgroups: invalid cgroup entry, contains 2 colon separated fields but expected at least 3: "11:hugetlb"$/,
   ],
-  ['F018 a NUL byte', `0::/kubepods/pod${U1}/${C1}\0`, 'INTERNAL', /NUL/],
+  ['a NUL byte', `0::/kubepods/pod${U1}/${C1}\0`, 'INTERNAL', /NUL/],
 ];
 
 for (const [name, text, code, message] of broken) {

@@ -68,12 +68,12 @@ async function rig(t: TestContext, names = ['node-1'], notBefore?: Date): Promis
   };
 }
 
-test('F048 without a name the names of the certificate do not matter', async (t) => {
+test('without a name the names of the certificate do not matter', async (t) => {
   const { client } = await rig(t, ['some-node']);
   assert.match((await client().fetchPods(signal)).toString(), /PodList/);
 });
 
-test('F048 a certificate of the CA must have the address that is dialled or the name of the node', async (t) => {
+test('a certificate of the CA must have the address that is dialled or the name of the node', async (t) => {
   for (const has of ['node-1', '127.0.0.1']) {
     const { client } = await rig(t, [has]);
     await client({ names: ['127.0.0.1', 'node-1'] }).fetchPods(signal);
@@ -87,7 +87,7 @@ test('F048 a certificate of the CA must have the address that is dialled or the 
 });
 
 for (const names of [[], ['localhost']]) {
-  test(`F048 an expired or foreign certificate fails with the names [${names.join()}]`, async (t) => {
+  test(`an expired or foreign certificate fails with the names [${names.join()}]`, async (t) => {
     const expired = await rig(t, ['localhost'], new Date('2020-01-01'));
     await assert.rejects(expired.client({ names }).fetchPods(signal), {
       message: /certificate has expired/,
@@ -231,7 +231,7 @@ test('a client certificate is presented and replaced when it is old', async (t) 
   );
 });
 
-test('F052 a new CA on disk is used at once when the kubelet shows a new certificate', async (t) => {
+test('a new CA on disk is used at once when the kubelet shows a new certificate', async (t) => {
   const { kubelet, client } = await rig(t);
   const caPath = file(pki.caPem);
   const kubeletClient = client({ caPath });
@@ -243,7 +243,7 @@ test('F052 a new CA on disk is used at once when the kubelet shows a new certifi
   assert.equal(kubelet.requests.length, 2);
 });
 
-test('F052 a CA file that became garbage leaves the working client in place and is logged', async (t) => {
+test('a CA file that became garbage leaves the working client in place and is logged', async (t) => {
   const { client, clock } = await rig(t);
   const errors: unknown[] = [];
   const log = { ...silentLogger, error: (_text: string, fields: unknown) => errors.push(fields) };
@@ -256,7 +256,7 @@ test('F052 a CA file that became garbage leaves the working client in place and 
   assert.match(inspect(errors), /unable to parse kubelet CA/);
 });
 
-test('F040 a refusal carries the status and at most 1 KiB of the body', async (t) => {
+test('a refusal carries the status and at most 1 KiB of the body', async (t) => {
   const { kubelet, client } = await rig(t);
   const text = 'Forbidden (user=system:anonymous, verb=get, resource=nodes, subresource=proxy)';
   kubelet.faults.push({ status: 403, body: text + ' '.repeat(1000) + 'x'.repeat(1_000_000) });
@@ -267,7 +267,7 @@ test('F040 a refusal carries the status and at most 1 KiB of the body', async (t
   });
 });
 
-test('F042 a kubelet that resets, breaks off or hangs is unavailable', async (t) => {
+test('a kubelet that resets, breaks off or hangs is unavailable', async (t) => {
   const { kubelet, client, clock } = await rig(t);
   const kubeletClient = client();
   kubelet.faults.push('reset', 'truncated', 'hang');
@@ -282,7 +282,7 @@ test('F042 a kubelet that resets, breaks off or hangs is unavailable', async (t)
   await hung;
 });
 
-test('F053 proxy variables of the environment send nothing to a proxy', async (t) => {
+test('proxy variables of the environment send nothing to a proxy', async (t) => {
   let connections = 0;
   const proxy = createServer((socket) => {
     connections++;
@@ -301,7 +301,7 @@ test('F053 proxy variables of the environment send nothing to a proxy', async (t
   assert.equal(connections, 0);
 });
 
-test('F054 nothing but GET /pods is ever asked for', () => {
+test('nothing but GET /pods is ever asked for', () => {
   const source = readFileSync(new URL('kubelet-client.ts', import.meta.url), 'utf8');
   assert.deepEqual(
     [...source.matchAll(/\}(\/\w+)`/g)].map(([, path]) => path),

@@ -39,7 +39,7 @@ function rig(log: Logger = silentLogger) {
   return { clock, index, starts, poll, answer, now };
 }
 
-test('F045 300 callers at once cost one request', async () => {
+test('300 callers at once cost one request', async () => {
   const { poll, index, starts, answer, now } = rig();
   const all = Array.from({ length: 300 }, () => poll.ensure(now(), forever));
   await settle();
@@ -60,7 +60,7 @@ test('a list that is young enough is not asked for again', async () => {
   assert.equal(starts.length, 1);
 });
 
-test('F027 who needs a newer list waits until the interval is over, counted from the last start', async () => {
+test('who needs a newer list waits until the interval is over, counted from the last start', async () => {
   const { clock, poll, starts, answer, now } = rig();
   const first = poll.ensure(now(), forever);
   await settle();
@@ -143,7 +143,7 @@ test('closing tells who waits and refuses who comes later', async () => {
   await assert.rejects(poll.ensure(now(), forever), { code: 'UNAVAILABLE', message: 'closed' });
 });
 
-test('F040 the same failure is one error line a minute, with a hint, until the kubelet answers', async () => {
+test('the same failure is one error line a minute, with a hint, until the kubelet answers', async () => {
   const lines: string[] = [];
   const record =
     (level: string) =>

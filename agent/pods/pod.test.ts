@@ -30,7 +30,7 @@ test('a mirror pod becomes the static pod that its kubelet knows', () => {
   assert.deepEqual({ ...mirror, labels: [] }, { ...own, labels: [] });
 });
 
-test('F027 a waiting container has no ID and a malformed one is as good as none', () => {
+test('a waiting container has no ID and a malformed one is as good as none', () => {
   const statuses = [
     { name: 'waiting', image: 'app', imageID: '' },
     { name: 'malformed', containerID: 'no scheme' },
@@ -47,7 +47,7 @@ const refused: readonly (readonly [string, unknown, RegExp])[] = [
   ['null', null, /no metadata.uid/],
   ['a string', 'pod', /no metadata.uid/],
   ['a pod without UID', { metadata: { name: 'a', namespace: 'b' } }, /pod "b\/a" has no/],
-  ['F035 a label key with a colon', { metadata: { uid: 'u', labels: { 'a:b': 'c' } } }, /"a:b"/],
+  ['a label key with a colon', { metadata: { uid: 'u', labels: { 'a:b': 'c' } } }, /"a:b"/],
 ];
 for (const [name, item, message] of refused) {
   test(`${name} is refused as a pod`, () => {

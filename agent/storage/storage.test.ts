@@ -50,7 +50,7 @@ test('what was stored is there after a restart, for its owner only', () => {
   assert.equal(statSync(join(folder, 'agent-data.json')).mode & 0o777, 0o600);
 });
 
-test('F114: a damaged file is named and left as it is', () => {
+test('a damaged file is named and left as it is', () => {
   const rows: [name: string, content: string][] = [
     ['empty', ''],
     ['cut off', '{"svid":["LS0t'],
@@ -74,7 +74,7 @@ test('F114: a damaged file is named and left as it is', () => {
   }
 });
 
-test('F112: a folder that cannot be made is reported', () => {
+test('a folder that cannot be made is reported', () => {
   writeFileSync(join(root, 'file'), '');
   assert.throws(
     () => Storage.open(join(root, 'file', 'data')),

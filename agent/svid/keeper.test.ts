@@ -123,7 +123,7 @@ test('a new agent attests, stores what it got and becomes active', async (t) => 
   );
 });
 
-test('F109: it renews at half of its life into the other key slot, and back', async (t) => {
+test('it renews at half of its life into the other key slot, and back', async (t) => {
   const world = await createWorld();
   start(t, world);
   await until(() => world.states.includes('active'));
@@ -225,7 +225,7 @@ test('a server that is away is asked again and again, never giving up', async (t
   assert.equal(world.states.at(-1), 'active');
 });
 
-test('F158: a bundle that is not there yet is looked for every few seconds, for as long as it takes', async (t) => {
+test('a bundle that is not there yet is looked for every few seconds, for as long as it takes', async (t) => {
   const world = await createWorld();
   let isThere = false;
   start(t, world, {
@@ -312,7 +312,7 @@ test('a tainted authority makes it renew once', async (t) => {
   assert.equal(world.renewed, 1);
 });
 
-test('F111: an unknown authority makes it read the source again after the delay, if it may', async (t) => {
+test('an unknown authority makes it read the source again after the delay, if it may', async (t) => {
   for (const [mode, reattestable, loads] of [
     ['never', true, 1],
     ['auto', false, 1],
@@ -343,7 +343,7 @@ test('a server of another trust domain, or an ID that is no agent’s, is not ac
   }
 });
 
-test('F112: an SVID that could not be stored is stored as soon as there is room, before a restart needs it', async (t) => {
+test('an SVID that could not be stored is stored as soon as there is room, before a restart needs it', async (t) => {
   const world = await createWorld();
   let isFull = true;
   const storage: KeeperOptions['storage'] = {
@@ -368,7 +368,7 @@ test('F112: an SVID that could not be stored is stored as soon as there is room,
   assert.equal(world.attested, 1);
 });
 
-test('F108: an agent whose SVID expired before it got a new one says that it is not attested', async (t) => {
+test('an agent whose SVID expired before it got a new one says that it is not attested', async (t) => {
   const world = await createWorld();
   start(t, world);
   await until(() => world.states.includes('active'));

@@ -28,7 +28,7 @@ const agent = z.strictObject({
   }),
 });
 
-test('F154: numbers and strings stand for each other as SPIRE takes them, and keys match in any case', () => {
+test('numbers and strings stand for each other as SPIRE takes them, and keys match in any case', () => {
   const text = `Agent { server_address = 10  SERVER_PORT = "0x1F91" rebootstrap_delay = 0 }`;
   const { agent: section } = decode(readConfig(text), agent);
   assert.equal(section.server_address, '10');
@@ -104,7 +104,7 @@ other = 1`;
   );
 });
 
-test('F152: the report names the file, line and column of each fault', () => {
+test('the report names the file, line and column of each fault', () => {
   const text = 'agent { server_address = "" server_port = 70000 }';
   assert.throws(() => decode(readConfig(text, { source: 'conf/agent.conf' }), agent), {
     code: 'CONFIG_INVALID',
@@ -128,7 +128,7 @@ test('a value that is not supported is told with the reason that its key gives',
   ]);
 });
 
-test('F154: a port is a whole number from 1 to 65535, bare or quoted', () => {
+test('a port is a whole number from 1 to 65535, bare or quoted', () => {
   const ports = z.strictObject({ port: portSchema() });
   const rows: readonly (readonly [string, string])[] = [
     ['0', 'must be at least 1'],
@@ -188,7 +188,7 @@ test('a map key called __proto__ pollutes nothing', () => {
   assert.equal(({} as Record<string, unknown>)['polluted'], undefined);
 });
 
-test('F155: a list of blocks may be repeated blocks, a list, or wrapped as the Helm chart does', () => {
+test('a list of blocks may be repeated blocks, a list, or wrapped as the Helm chart does', () => {
   const schema = z.strictObject({
     brokers: z.array(
       z.strictObject({
@@ -214,7 +214,7 @@ test('F155: a list of blocks may be repeated blocks, a list, or wrapped as the H
   for (const text of texts) assert.deepEqual(decode(readConfig(text), schema), expected, text);
 });
 
-test('F155: null, an empty list and an absent key are the same for an optional block', () => {
+test('null, an empty list and an absent key are the same for an optional block', () => {
   const schema = z.strictObject({ InMem: z.strictObject({}).optional() });
   for (const text of ['{}', '{"InMem":null}', '{"InMem":[]}', '{"InMem":[null]}']) {
     assert.deepEqual(decode(readConfig(text), schema), {}, text);

@@ -19,7 +19,7 @@ const keys: readonly [string, string][] = [
 ];
 
 for (const [address, key] of keys) {
-  test(`F151: the limit of ${JSON.stringify(address)} is that of ${JSON.stringify(key)}`, () => {
+  test(`the limit of ${JSON.stringify(address)} is that of ${JSON.stringify(key)}`, () => {
     assert.equal(addressKey(address), key);
   });
 }

@@ -12,7 +12,7 @@ import { foreignClients, RunningClient, type ForeignClient } from './foreign-cli
 
 const deadline = { timeout: 120_000 };
 const soundAuthorities = ['localhost', 'spire_agent', 'a%2Fb'];
-/** What our own transport serves too (F091). */
+/** What our own transport serves too. */
 const oddAuthorities = ['/run/api.sock', ''];
 const expected = [
   ...['answer', 'empty', 'large', 'ten-megabytes', 'chat', 'cancel', 'deadline', 'status'],

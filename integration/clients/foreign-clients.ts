@@ -31,7 +31,7 @@ export const foreignClients: readonly ForeignClient[] = [
     },
     // Refused by the library itself: no URI has such an authority.
     unspeakable: ['', '/run/api.sock'],
-    notOnGrpcJs: 'the authority it makes of a domain socket is reset by Node (F091)',
+    notOnGrpcJs: 'the authority it makes of a domain socket is reset by Node',
   },
   {
     name: 'tonic',

@@ -152,7 +152,7 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 1_20
     assert.deepEqual(await sigil.ask(60_000), introduced);
   });
 
-  test('F024 an agent without hostPID refuses every caller, is not ready, and says what to do', async () => {
+  test('an agent without hostPID refuses every caller, is not ready, and says what to do', async () => {
     const load = await sigil.startLoad();
     const setHostPid = (hostPID: boolean) =>
       sigil.kubectl(

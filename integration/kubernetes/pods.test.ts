@@ -302,7 +302,7 @@ suite(
         volumes: [sockets, { name: 'tree', hostPath: { path: root } }],
       });
 
-    test('F168 an agent in 256 MiB serves 300 streams and knows 500 entries in less than 200 MB', async (t) => {
+    test('an agent in 256 MiB serves 300 streams and knows 500 entries in less than 200 MB', async (t) => {
       await deployed.kubectl(
         ...['-n', 'sigil', 'set', 'resources', 'daemonset/sigil-agent', '--limits=memory=256Mi'],
       );

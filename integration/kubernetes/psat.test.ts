@@ -194,7 +194,7 @@ suite('k8s_psat on a real API server', { skip: reasonToSkip(), timeout: 1_200_00
     });
   });
 
-  test('F058 the token of a deleted pod is refused although the review still says yes', async () => {
+  test('the token of a deleted pod is refused although the review still says yes', async () => {
     await cluster.apply(pod('deleted'));
     const token = await tokenOf('deleted');
     await attest(token);
@@ -206,7 +206,7 @@ suite('k8s_psat on a real API server', { skip: reasonToSkip(), timeout: 1_200_00
     });
   });
 
-  test('F058 the token of a pod that was recreated under its name is refused at once', async () => {
+  test('the token of a pod that was recreated under its name is refused at once', async () => {
     await cluster.apply(pod('reborn'));
     const token = await tokenOf('reborn');
     const uid = await uidOf('pod', 'reborn');
@@ -256,7 +256,7 @@ suite('k8s_psat on a real API server', { skip: reasonToSkip(), timeout: 1_200_00
     });
   });
 
-  test('F056 a projected token that ended is refused, and the one that replaces it in the folder is admitted', async () => {
+  test('a projected token that ended is refused, and the one that replaces it in the folder is admitted', async () => {
     await cluster.apply(pod('rotated'));
     const [uid, accountUid] = [await uidOf('pod', 'rotated'), await uidOf('sa', 'spire-agent')];
     const subject = {
@@ -323,7 +323,7 @@ suite('k8s_psat on a real API server', { skip: reasonToSkip(), timeout: 1_200_00
     throw new Error(`never saw ${String(wanted)}`);
   }
 
-  test('F063 an API server that is away is unavailable, and attests again when it is back', async () => {
+  test('an API server that is away is unavailable, and attests again when it is back', async () => {
     await cluster.apply(pod('away'));
     const token = await tokenOf('away');
     await cluster.withoutApiServer(async () => {

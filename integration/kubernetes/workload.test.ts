@@ -217,7 +217,7 @@ suite(
       );
     });
 
-    test("F052 the kubelet's certificate and the agent's token are replaced under a running attestor", async () => {
+    test("the kubelet's certificate and the agent's token are replaced under a running attestor", async () => {
       const pki = (name: string) => join(cluster.folder, 'pki', name);
       const pinned = join(cluster.folder, 'pinned.crt');
       const token = join(cluster.folder, 'replaced.token');

@@ -92,7 +92,7 @@ suite('our agent with a real spire-server', { concurrency: 4 }, () => {
     ['always', true],
     ['never', false],
   ] as const) {
-    test(`F111: a server that was rebuilt with another CA, rebootstrap_mode ${mode}`, () =>
+    test(`a server that was rebuilt with another CA, rebootstrap_mode ${mode}`, () =>
       inWorkspace(async (workspace) => {
         const { agentId, nodeAttestor, nodeAttestors } = await createPopNode(workspace);
         const server = await startServer(workspace, { programs, nodeAttestors });

@@ -238,7 +238,7 @@ for (const [name, programs] of [
   ['ours', ours],
   ["SPIRE's", spire],
 ] as const) {
-  test(`F133: bundles of every kind are taken or refused by ${name} as the table of fixtures says`, () =>
+  test(`bundles of every kind are taken or refused by ${name} as the table of fixtures says`, () =>
     inWorkspace(async (workspace) => {
       const server = await startServer(workspace, { programs });
       const path = workspace.path('bundle');

@@ -13,7 +13,7 @@ import { fetchIds, fetchSvids, ours, ownSelector, spire } from './peers.ts';
 const programs = { server: ours.server, agent: spire.agent };
 
 suite('a real spire-agent with our server', { concurrency: true }, () => {
-  test('F135: attests, follows 20,000 entries of more than 4 MiB, and outlives kill -9 of the server', () =>
+  test('attests, follows 20,000 entries of more than 4 MiB, and outlives kill -9 of the server', () =>
     inWorkspace(async (workspace) => {
       const settings = ['ratelimit { signing = false }'];
       const server = await startServer(workspace, { programs, settings, logLevel: 'INFO' });

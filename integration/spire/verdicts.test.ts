@@ -210,7 +210,7 @@ suite('the same verdicts as a real spire-server', () => {
     assert.ok(kinds.has(0) && kinds.size > 1, [...kinds].join(' '));
   };
 
-  test('F139: SPIFFE IDs of entries, as parts over the API', () =>
+  test('SPIFFE IDs of entries, as parts over the API', () =>
     compare(
       [
         ...paths.map((path) => ({ trust_domain: td, path })),
@@ -237,7 +237,7 @@ suite('the same verdicts as a real spire-server', () => {
     assert.deepEqual(fromOurs.map(messageOf), fromTheirs.map(messageOf));
   });
 
-  test('F139: parent IDs of entries', () =>
+  test('parent IDs of entries', () =>
     compare(
       paths.map((path) => ({ trust_domain: td, path })),
       (channel, parts) =>
@@ -247,7 +247,7 @@ suite('the same verdicts as a real spire-server', () => {
         ),
     ));
 
-  test('F139: SPIFFE IDs as text, beside `spire-server entry create`', async () => {
+  test('SPIFFE IDs as text, beside `spire-server entry create`', async () => {
     const theirs: [string, boolean][] = [];
     for (const [at, id] of ids.entries()) {
       const command = ['entry', 'create', '-spiffeID', id, '-parentID', `spiffe://${td}/text`];
@@ -262,7 +262,7 @@ suite('the same verdicts as a real spire-server', () => {
     assert.deepEqual(mine, theirs);
   });
 
-  test('F139: `trust_domain` of a configuration, beside `spire-server validate`', async () => {
+  test('`trust_domain` of a configuration, beside `spire-server validate`', async () => {
     const found: [string, boolean][] = [];
     const expected: [string, boolean][] = [];
     for (const name of trustDomains) {
@@ -278,7 +278,7 @@ suite('the same verdicts as a real spire-server', () => {
     assert.deepEqual(found, expected);
   });
 
-  test('F139: SPIFFE IDs in certificate requests', async () => {
+  test('SPIFFE IDs in certificate requests', async () => {
     const keyPair = await generateKeyPair('ec-p256');
     // What is not ASCII is no URI of a certificate (RFC 5280 §4.2.1.6), and cannot be written.
     const uris = ids.filter((id) => /^[\x20-\x7e]*$/.test(id) && id !== '');
@@ -294,7 +294,7 @@ suite('the same verdicts as a real spire-server', () => {
     );
   });
 
-  test('F145: DNS names of entries', () =>
+  test('DNS names of entries', () =>
     compare(
       dnsNames,
       (channel, names) =>
@@ -305,7 +305,7 @@ suite('the same verdicts as a real spire-server', () => {
       isNoDnsName,
     ));
 
-  test('F145: DNS names of certificate requests, and names below a wildcard of the same request', async () => {
+  test('DNS names of certificate requests, and names below a wildcard of the same request', async () => {
     const keyPair = await generateKeyPair('ec-p256');
     const lists = [
       ...dnsNames.filter((name) => /^[\x21-\x7e]+$/.test(name)).map((name) => [name]),

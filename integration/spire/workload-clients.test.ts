@@ -38,7 +38,7 @@ function linesOf(client: ManagedProcess, kind: Line['kind']): Line[] {
 }
 
 suite('clients of the Workload API', { concurrency: 4 }, () => {
-  test('F103, F104: a client that comes before its entry is served when it appears', () =>
+  test('a client that comes before its entry is served when it appears', () =>
     inWorkspace(async (workspace) => {
       const server = await startServer(workspace, { programs: ours });
       const agent = await startAgent(workspace, server, { programs: ours });
@@ -53,7 +53,7 @@ suite('clients of the Workload API', { concurrency: 4 }, () => {
     }));
 
   for (const { name, programs } of pairings) {
-    test(`F101: go-spiffe, ${name}: its X509Source and JWTSource follow rotations and a new CA`, () =>
+    test(`go-spiffe, ${name}: its X509Source and JWTSource follow rotations and a new CA`, () =>
       inWorkspace(async (workspace) => {
         const server = await startServer(workspace, { programs });
         const agent = await startAgent(workspace, server, { programs });

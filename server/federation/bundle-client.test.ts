@@ -162,7 +162,7 @@ for (const [what, handler, message] of badAnswers) {
 }
 
 for (const fixture of await bundleFixtures('partner.test')) {
-  test(`F133: ${fixture.name} is ${fixture.ours === undefined ? 'refused' : 'read'}`, () => {
+  test(`${fixture.name} is ${fixture.ours === undefined ? 'refused' : 'read'}`, () => {
     const read = () =>
       fixture.format === 'pem'
         ? certificatesFromPem(fixture.text).length

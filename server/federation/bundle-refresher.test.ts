@@ -110,7 +110,7 @@ test('keys in another order are no change', async (t) => {
   assert.equal(writes.length, 1);
 });
 
-test('F130: a partner that is away at first is tried again until it is there', async (t) => {
+test('a partner that is away at first is tried again until it is there', async (t) => {
   const { bundles, clock, logs, run, times, world } = setUp(t, [web]);
   world.answer = () => Promise.reject(new Error('connection refused'));
   await run();
@@ -229,7 +229,7 @@ test('refreshes of one trust domain take turns: what was fetched last is stored 
   assert.equal(bundles.get(partner)?.sequenceNumber, 2);
 });
 
-test('F133: a sequence number that goes backwards, and a bundle without keys, are taken with a warning', async (t) => {
+test('a sequence number that goes backwards, and a bundle without keys, are taken with a warning', async (t) => {
   const { bundles, logs, refresher, run, world } = setUp(t, [web]);
   world.answer = () => Promise.resolve(bundleOf(first, { sequenceNumber: 5 }));
   await run();
@@ -247,7 +247,7 @@ test('F133: a sequence number that goes backwards, and a bundle without keys, ar
   );
 });
 
-test('F128: of 300 partners one that hangs keeps none of the others waiting, and all are fetched in 10 s', async (t) => {
+test('of 300 partners one that hangs keeps none of the others waiting, and all are fetched in 10 s', async (t) => {
   const names = Array.from({ length: 300 }, (_, at) => `p${at}.test` as TrustDomain);
   const { bundles, clock, run, world } = setUp(
     t,

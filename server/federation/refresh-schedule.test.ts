@@ -25,7 +25,7 @@ const hints: readonly (readonly [unknown, number])[] = [
   [1e12, 24 * 60 * minute],
 ];
 for (const [hint, period] of hints) {
-  test(`F132: with a hint of ${JSON.stringify(hint)} a bundle is fetched at least every ${period / second} s, spread over a tenth`, () => {
+  test(`with a hint of ${JSON.stringify(hint)} a bundle is fetched at least every ${period / second} s, spread over a tenth`, () => {
     const bundle = bundleWith(hint);
     assert.equal(
       refreshDelayMs({ failed: false, bundle }, () => 0),

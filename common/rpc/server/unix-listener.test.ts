@@ -76,7 +76,7 @@ test('a client of HTTP/1, an Envoy whose cluster lacks HTTP/2, is named in the l
   client.destroy();
 });
 
-test('F162 a path that a live process serves is refused and left alone', async (context) => {
+test('a path that a live process serves is refused and left alone', async (context) => {
   const path = join(temporaryFolder(context), 'api.sock');
   await serverFor(context).listenUnix({ path, mode: 0o777, trackPeers });
   await assert.rejects(serverFor(context).listenUnix({ path, mode: 0o777, trackPeers }), {
@@ -93,14 +93,14 @@ function leaveBehind(path: string): void {
   assert.ok(existsSync(path));
 }
 
-test('F162 a socket that a dead process left over is replaced', async (context) => {
+test('a socket that a dead process left over is replaced', async (context) => {
   const path = join(temporaryFolder(context), 'api.sock');
   leaveBehind(path);
   await serverFor(context).listenUnix({ path, mode: 0o777, trackPeers });
   assert.equal((await askAt(context, path)).length, 2);
 });
 
-test('F162 of two that start at once over a dead socket one wins, and the other leaves it alone', async (context) => {
+test('of two that start at once over a dead socket one wins, and the other leaves it alone', async (context) => {
   const path = join(temporaryFolder(context), 'api.sock');
   leaveBehind(path);
   // Both have found the socket dead before either removes it.
@@ -120,7 +120,7 @@ const planted: readonly (readonly [name: string, plant: (path: string) => void])
   ['a symbolic link', (path) => symlinkSync('elsewhere', path)],
 ];
 for (const [name, plant] of planted) {
-  test(`F162 ${name} in the place of the socket is never removed`, async (context) => {
+  test(`${name} in the place of the socket is never removed`, async (context) => {
     const path = join(temporaryFolder(context), 'api.sock');
     plant(path);
     const before = lstatSync(path, { bigint: true });
@@ -132,7 +132,7 @@ for (const [name, plant] of planted) {
   });
 }
 
-test('F159: a path too long for the kernel is refused, not cut short', async (context) => {
+test('a path too long for the kernel is refused, not cut short', async (context) => {
   const path = join(temporaryFolder(context), 'x'.repeat(108));
   await assert.rejects(serverFor(context).listenUnix({ path, mode: 0o777, trackPeers }), {
     code: 'FAILED_PRECONDITION',

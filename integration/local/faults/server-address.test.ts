@@ -24,7 +24,7 @@ function serves(agent: RunningAgent, id: string): Promise<true> {
   });
 }
 
-test('F117: a server that comes back at another address of its name is found again', () =>
+test('a server that comes back at another address of its name is found again', () =>
   inWorkspace(async (workspace) => {
     const hosts = workspace.path('hosts');
     writeFileSync(hosts, `127.0.0.1 ${host}\n`);
@@ -57,7 +57,7 @@ const hasIpv6 = Object.values(networkInterfaces())
 const skip = hasIpv6 ? false : 'this machine has no ::1';
 
 test(
-  'F151: agents reach a server over IPv6 by ::1, by [::1] and by a name that has nothing else',
+  'agents reach a server over IPv6 by ::1, by [::1] and by a name that has nothing else',
   { skip },
   () =>
     inWorkspace(async (workspace) => {

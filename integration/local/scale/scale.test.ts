@@ -19,7 +19,7 @@ interface Authorities {
   readonly old?: { readonly authority_id: string };
 }
 
-test(`${entries} entries and ${streams} streams: each change of the CA is one message to each stream, memory stays, and SIGTERM ends it (F126)`, () =>
+test(`${entries} entries and ${streams} streams: each change of the CA is one message to each stream, memory stays, and SIGTERM ends it`, () =>
   inWorkspace(async (workspace) => {
     const server = await startServer(workspace, {});
     const agent = await startAgent(workspace, server);
@@ -72,7 +72,7 @@ test(`${entries} entries and ${streams} streams: each change of the CA is one me
     const after = residentMb(agent);
     assert.ok(after < 500 && after - before < 100, `${before} MB before, ${after} MB after`);
 
-    // F126: what has a thousand streams open stops as fast, in peace, and leaves no socket.
+    // An agent with a thousand open streams stops as fast, cleanly, and leaves no socket.
     agent.process.kill('SIGTERM');
     assert.deepEqual(await agent.process.ended(10_000), { code: 0, signal: null });
     assert.match(agent.process.output, /Agent stopped gracefully/);

@@ -25,7 +25,7 @@ before(async () => {
 after(() => workspace.dispose());
 
 for (const apiType of ['GRPC', 'DELTA_GRPC'] as const) {
-  test(`F079 a name of Istio's own over ${apiType} is asked for once, told once, and disturbs nobody`, async () => {
+  test(`a name of Istio's own over ${apiType} is asked for once, told once, and disturbs nobody`, async () => {
     const name = `istio-${apiType}`;
     const clustersPath = workspace.path(`${name}-clusters.json`);
     writeClusters(clustersPath, []);

@@ -26,7 +26,7 @@ after(() => workspace.dispose());
 
 describe('an Envoy without an entry', () => {
   for (const apiType of ['GRPC', 'DELTA_GRPC'] as const) {
-    test(`F081 waits over ${apiType} with its port closed, and serves within 2 s of the sync that brings the entry`, async () => {
+    test(`waits over ${apiType} with its port closed, and serves within 2 s of the sync that brings the entry`, async () => {
       const client = await mintedCredentials(workspace, server, 'spiffe://demo.test/client');
       const name = `late-${apiType}`;
       const binary = envoyUnderOwnName(workspace, name);

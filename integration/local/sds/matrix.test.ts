@@ -124,7 +124,7 @@ test('a new root of a federated trust domain is trusted soon', async () => {
   }
 });
 
-test('F086 an entry that no longer federates takes the trust away at once, without being asked', async () => {
+test('an entry that no longer federates takes the trust away at once, without being asked', async () => {
   for (const [apiType, { admin, ports }] of envoys) {
     const pushed = await admin.sum('^sds\\.ALL\\.update_success$');
     await server.json(

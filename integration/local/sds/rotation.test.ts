@@ -86,7 +86,7 @@ const outages = [
 ] as const;
 
 for (const { signal, what, untilExpired } of outages) {
-  test(`F098 the agent ${what}: Envoys keep their secrets, come back and get the newest`, async () => {
+  test(`the agent ${what}: Envoys keep their secrets, come back and get the newest`, async () => {
     await agent.process.stop(signal);
     const held = new Map<string, string>();
     for (const [apiType, { admin }] of envoys) {

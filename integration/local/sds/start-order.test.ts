@@ -1,4 +1,4 @@
-// F166: server, agent, registration entry and Envoy come in any order, and nothing has to be started twice.
+// Server, agent, registration entry and Envoy come in any order, and nothing has to be started twice.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -22,7 +22,7 @@ const orders: readonly (readonly Part[])[] = [
 const gapMs = 500;
 const longestMs = 40_000;
 
-describe('F166 the parts of a mesh start in any order', () => {
+describe('the parts of a mesh start in any order', () => {
   let workspace: Workspace;
   let server: RunningServer;
   let agent: RunningAgent;

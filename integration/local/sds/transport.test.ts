@@ -34,7 +34,7 @@ const methods = [
 ];
 
 for (const { path, status } of methods) {
-  test(`F093 ${path} is answered with status ${status}`, async () => {
+  test(`${path} is answered with status ${status}`, async () => {
     const answer = await rawGrpc(agent.socketPath, path);
     assert.equal(answer.status, status, answer.message);
     assert.equal(answer.bodyBytes > 0, status === '0');
@@ -58,7 +58,7 @@ const oddAuthorities: readonly (readonly [what: string, authority: string])[] = 
 ];
 
 for (const [what, headers] of authorities) {
-  test(`F091 a client that names us ${what} is served`, async () => {
+  test(`a client that names us ${what} is served`, async () => {
     for (const method of ['StreamSecrets', 'FetchSecrets']) {
       const answer = await rawGrpc(agent.socketPath, `${service}/${method}`, headers);
       assert.equal(answer.status, '0', answer.message);
@@ -69,7 +69,7 @@ for (const [what, headers] of authorities) {
 
 for (const [what, authority] of oddAuthorities) {
   test(
-    `F091 a client that names us ${what} is served by our own transport`,
+    `a client that names us ${what} is served by our own transport`,
     { skip: onGrpcJs },
     async () => {
       for (const method of ['StreamSecrets', 'FetchSecrets']) {
@@ -82,7 +82,7 @@ for (const [what, authority] of oddAuthorities) {
   );
 
   test(
-    `F091 a client that names us ${what} is refused by grpc-js, and the others go on`,
+    `a client that names us ${what} is refused by grpc-js, and the others go on`,
     { skip: !onGrpcJs },
     async () => {
       await assert.rejects(

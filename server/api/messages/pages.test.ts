@@ -24,7 +24,7 @@ async function pagesOf(items: readonly number[], pageSize: number): Promise<numb
   }
 }
 
-test('F135: a page ends before it is larger than clients receive, and the next goes on from there', async () => {
+test('a page ends before it is larger than clients receive, and the next goes on from there', async () => {
   const [small, large] = [1024, mebibyte];
   assert.deepEqual(await pagesOf([large, large, large, large, small, large], 500), [
     [large, large, large],
@@ -37,7 +37,7 @@ test('F135: a page ends before it is larger than clients receive, and the next g
   ]);
 });
 
-test('F135: whatever the sizes, every item is in one page', async () => {
+test('whatever the sizes, every item is in one page', async () => {
   const items = Array.from({ length: 1700 }, (_, at) => ((at * 7919) % 97) * 10_000 + at);
   for (const pageSize of [1, 7, 500, 5000]) {
     assert.deepEqual((await pagesOf(items, pageSize)).flat(), items);

@@ -205,7 +205,7 @@ test('a configured relationship is not shown but refreshed, and its failure has 
   await assert.rejects(refresh('Bad'), { code: 'INVALID_ARGUMENT' });
 });
 
-test('F130: of a batch the one entry that federates with nobody known fails; once its partner is there it is made, without a restart', async (t) => {
+test('of a batch the one entry that federates with nobody known fails; once its partner is there it is made, without a restart', async (t) => {
   const { admin, create, refresh } = await setUp(t);
   const entryOf = (id: string, federates_with: string[] = []) => ({
     id,

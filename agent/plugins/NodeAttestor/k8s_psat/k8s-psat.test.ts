@@ -21,7 +21,7 @@ test('the payload is compact JSON with cluster and token, without the line end o
   );
 });
 
-test('F056 a token that was replaced is read at the next attempt', async () => {
+test('a token that was replaced is read at the next attempt', async () => {
   const path = join(folder, 'rotated');
   writeFileSync(path, 'old');
   const psat = await attestor(path);

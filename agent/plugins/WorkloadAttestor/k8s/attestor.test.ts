@@ -55,7 +55,7 @@ function rig(t: TestContext, findNamespaceLabels?: FindNamespaceLabels) {
   return { proc, attestor, asked, hooks, clock };
 }
 
-test('F022 a pid that was taken over while its pod was looked up gets nothing', async (t) => {
+test('a pid that was taken over while its pod was looked up gets nothing', async (t) => {
   const { proc, attestor, hooks } = rig(t);
   hooks.onEnsure = () => proc.put(pid, { cgroup, startTime: 9_999 });
   await assert.rejects(attestor.attest(pid, forever), {

@@ -95,7 +95,7 @@ test('a process of a pod gets the selectors of its pod and container', async (t)
   assert.ok(selectors.includes('k8s:container-name:c-a1'));
 });
 
-test('F005 without a pod in the path the container is looked up in every pod', async (t) => {
+test('without a pod in the path the container is looked up in every pod', async (t) => {
   const { kubelet, proc, attest } = await rig(t);
   kubelet.pods = [
     pod(U2, { app: [C2] }),
@@ -109,7 +109,7 @@ test('F005 without a pod in the path the container is looked up in every pod', a
   );
 });
 
-test('F007 a process in no container is none at once, without any request', async (t) => {
+test('a process in no container is none at once, without any request', async (t) => {
   const { kubelet, proc, attest } = await rig(t);
   proc.put(pid, { cgroup: '0::/\n' });
   assert.deepEqual(await attest(), []);
@@ -124,7 +124,7 @@ test('a plain container of the node is none after one list, not after all attemp
   assert.ok(kubelet.requests.length <= 2);
 });
 
-test('F011 F013 a forged or broken mountinfo changes nothing', async (t) => {
+test('a forged or broken mountinfo changes nothing', async (t) => {
   const { kubelet, proc, attest } = await rig(t);
   kubelet.pods = [pod(U1, { app: [C1] }), pod(U2, { app: [C2] })];
   const forged = `30 25 0:26 /kubepods/pod${U2}/${C2} /sys/fs/cgroup rw - cgroup2 cgroup2 rw\n`;
@@ -135,7 +135,7 @@ test('F011 F013 a forged or broken mountinfo changes nothing', async (t) => {
   assert.ok((await attest()).includes(`k8s:pod-uid:${U1}`));
 });
 
-test('F013 no code opens mountinfo', () => {
+test('no code opens mountinfo', () => {
   const folders = ['.', '../../../pods'].map((path) => new URL(`${path}/`, import.meta.url));
   const sources = folders.flatMap((folder) =>
     readdirSync(folder)
@@ -146,7 +146,7 @@ test('F013 no code opens mountinfo', () => {
   for (const source of sources) assert.doesNotMatch(source, /\/mountinfo/);
 });
 
-test('F018 a broken cgroup file costs only its own caller', async (t) => {
+test('a broken cgroup file costs only its own caller', async (t) => {
   const { kubelet, proc, attest } = await rig(t);
   kubelet.pods = [pod(U1, { app: [C1] })];
   const broken = ['11:hugetlb\n', '0::/x\0\n', '0::/\r\n', '0::/', '', '0::/x\n'.repeat(200_000)];
@@ -158,14 +158,14 @@ test('F018 a broken cgroup file costs only its own caller', async (t) => {
   }
 });
 
-test('F026 a caller in an init container or a native sidecar is found', async (t) => {
+test('a caller in an init container or a native sidecar is found', async (t) => {
   const { kubelet, proc, attest } = await rig(t);
   kubelet.pods = [pod(U1, { app: [C2], init: [C1] })];
   proc.put(pid, { cgroup: inPod(U1, C1) });
   assert.ok((await attest()).includes('k8s:container-name:c-a1'));
 });
 
-test('F027 a container that is not listed yet is waited for', async (t) => {
+test('a container that is not listed yet is waited for', async (t) => {
   const { kubelet, proc, attest } = await rig(t);
   kubelet.pods = [waiting(U1)];
   proc.put(pid, { cgroup: inPod(U1, C1) });
@@ -186,7 +186,7 @@ test('a container that is never listed fails after the attempts and says what wa
   assert.equal(kubelet.requests.length, 5);
 });
 
-test('F030 with container selectors off a known pod is enough, whatever its containers', async (t) => {
+test('with container selectors off a known pod is enough, whatever its containers', async (t) => {
   const { kubelet, proc, attest } = await rig(t, { disable_container_selectors: true });
   kubelet.pods = [waiting(U1)];
   proc.put(pid, { cgroup: inPod(U1, C1) });
@@ -196,7 +196,7 @@ test('F030 with container selectors off a known pod is enough, whatever its cont
   assert.equal(kubelet.requests.length, 1);
 });
 
-test('F030 with container selectors off an unknown pod still fails', async (t) => {
+test('with container selectors off an unknown pod still fails', async (t) => {
   const { kubelet, proc, attest } = await rig(t, {
     disable_container_selectors: true,
     max_poll_attempts: 3,
@@ -206,7 +206,7 @@ test('F030 with container selectors off an unknown pod still fails', async (t) =
   await assert.rejects(attest(), { code: 'DEADLINE_EXCEEDED' });
 });
 
-test('F038 an ephemeral container is refused at once, by its name', async (t) => {
+test('an ephemeral container is refused at once, by its name', async (t) => {
   const { kubelet, proc, attest } = await rig(t);
   kubelet.pods = [pod(U1, { app: [C2], ephemeral: [C1] })];
   proc.put(pid, { cgroup: inPod(U1, C1) });
@@ -217,21 +217,21 @@ test('F038 an ephemeral container is refused at once, by its name', async (t) =>
   assert.equal(kubelet.requests.length, 1);
 });
 
-test('F038 an ephemeral container has an identity when the operator says so', async (t) => {
+test('an ephemeral container has an identity when the operator says so', async (t) => {
   const { kubelet, proc, attest } = await rig(t, { attest_ephemeral_containers: true });
   kubelet.pods = [pod(U1, { app: [C2], ephemeral: [C1] })];
   proc.put(pid, { cgroup: inPod(U1, C1) });
   assert.ok((await attest()).includes('k8s:container-name:c-a1'));
 });
 
-test("F038 with container selectors off it has its pod's, as in SPIRE", async (t) => {
+test("with container selectors off it has its pod's, as in SPIRE", async (t) => {
   const { kubelet, proc, attest } = await rig(t, { disable_container_selectors: true });
   kubelet.pods = [pod(U1, { ephemeral: [C1] })];
   proc.put(pid, { cgroup: inPod(U1, C1) });
   assert.ok((await attest()).includes(`k8s:pod-uid:${U1}`));
 });
 
-test('F042 a kubelet that stumbles is asked again', async (t) => {
+test('a kubelet that stumbles is asked again', async (t) => {
   const { kubelet, proc, attest } = await rig(t);
   kubelet.pods = [pod(U1, { app: [C1] })];
   kubelet.faults.push({ status: 429 }, { status: 503 }, 'reset', 'truncated');
@@ -240,7 +240,7 @@ test('F042 a kubelet that stumbles is asked again', async (t) => {
   assert.equal(kubelet.requests.length, 5);
 });
 
-test('F042 a kubelet that never answers well is unavailable, in its own words', async (t) => {
+test('a kubelet that never answers well is unavailable, in its own words', async (t) => {
   const { kubelet, proc, attest } = await rig(t, { max_poll_attempts: 3 });
   for (let at = 0; at < 3; at++) kubelet.faults.push({ status: 503, body: 'starting' });
   proc.put(pid, { cgroup: inPod(U1, C1) });
@@ -250,7 +250,7 @@ test('F042 a kubelet that never answers well is unavailable, in its own words', 
   });
 });
 
-test('F045 300 callers on a node of 500 pods cost at most three requests', async (t) => {
+test('300 callers on a node of 500 pods cost at most three requests', async (t) => {
   const { kubelet, proc, attestor } = await rig(t, { poll_retry_interval: '500ms' });
   const ids = Array.from({ length: 500 }, (_, at) => at.toString(16).padStart(64, '0'));
   const uid = (at: number) => `7b1f0c2a-94d3-4e58-a6b7-${at.toString(16).padStart(12, '0')}`;

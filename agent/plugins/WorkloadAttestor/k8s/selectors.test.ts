@@ -41,7 +41,7 @@ test('the selectors of a real pod, with the container that called', () => {
   assert.ok(pod.labels.length > 1);
 });
 
-test('F026 init containers and native sidecars count as init containers', () => {
+test('init containers and native sidecars count as init containers', () => {
   const pod = recorded('multi');
   const sidecar = pod.initContainers.find(({ name }) => name === 'sidecar');
   const found = podSelectors(pod, { container: sidecar }).map(({ value }) => value);
@@ -60,7 +60,7 @@ test('a static pod has the hash of its manifest as UID and no selector of a serv
   );
 });
 
-test('F031 images are told by tag and by digest, with all their colons, once each', () => {
+test('images are told by tag and by digest, with all their colons, once each', () => {
   const image = 'reg.example:5000/team/app:v1.2-rc.1';
   const imageID = `reg.example:5000/team/app@${digest}`;
   const status = { name: 'a', image, imageID, containerID: 'containerd://x' };
@@ -77,7 +77,7 @@ test('F031 images are told by tag and by digest, with all their colons, once eac
   );
 });
 
-test('F033 the image in the spec is never believed', () => {
+test('the image in the spec is never believed', () => {
   const pod = {
     metadata: { uid: 'u' },
     spec: { containers: [{ name: 'a', image: 'app:tag-b' }] },
@@ -89,7 +89,7 @@ test('F033 the image in the spec is never believed', () => {
   assert.ok(!found.some((value) => value.includes('tag-b')));
 });
 
-test('F035 label values are opaque and an empty one leaves its colon', () => {
+test('label values are opaque and an empty one leaves its colon', () => {
   const labels = { 'app.kubernetes.io/name': 'web', empty: '', odd: 'b:c"d\ne é' };
   const found = values({ metadata: { uid: 'u', labels } });
   assert.ok(found.includes('k8s:pod-label:app.kubernetes.io/name:web'));

@@ -174,15 +174,15 @@ const payloads: readonly (readonly [string, unknown, string])[] = [
     '{"cluster":1}',
     'nodeattestor(k8s_psat): failed to unmarshal data payload: cluster and token must be strings',
   ],
-  ['F062 an empty object', {}, 'nodeattestor(k8s_psat): missing cluster in attestation data'],
+  ['an empty object', {}, 'nodeattestor(k8s_psat): missing cluster in attestation data'],
   [
-    'F062 no cluster',
+    'no cluster',
     { token: 't' },
     'nodeattestor(k8s_psat): missing cluster in attestation data',
   ],
-  ['F062 no token', { cluster: 'x' }, 'nodeattestor(k8s_psat): missing token in attestation data'],
+  ['no token', { cluster: 'x' }, 'nodeattestor(k8s_psat): missing token in attestation data'],
   [
-    'F062 an unknown cluster',
+    'an unknown cluster',
     { cluster: 'nope', token: 't' },
     'nodeattestor(k8s_psat): not configured for cluster "nope"',
   ],
@@ -202,7 +202,7 @@ for (const [name, payload, message] of payloads) {
 /** `[name, token, code, text after the prefix]`; the codes are those of SPIRE's server. */
 const tokens: readonly (readonly [string, FakeToken, string, RegExp])[] = [
   [
-    'F056 that has expired',
+    'that has expired',
     token({ error: '[invalid bearer token, token has expired]' }),
     'INTERNAL',
     /^unable to validate token with TokenReview API for cluster "prod": token review API response contains an error: \[invalid bearer token, token has expired\]$/,
@@ -245,13 +245,13 @@ const tokens: readonly (readonly [string, FakeToken, string, RegExp])[] = [
     /missing service account name$/,
   ],
   [
-    'F061 of an account that begins alike',
+    'of an account that begins alike',
     token({ username: 'system:serviceaccount:spire:spire-agent2' }),
     'PERMISSION_DENIED',
     /^"spire:spire-agent2" is not an allowed service account for cluster "prod"$/,
   ],
   [
-    'F061 of a namespace that ends alike',
+    'of a namespace that ends alike',
     token({ username: 'system:serviceaccount:xspire:spire-agent' }),
     'PERMISSION_DENIED',
     /^"xspire:spire-agent" is not an allowed service account/,
@@ -293,13 +293,13 @@ const tokens: readonly (readonly [string, FakeToken, string, RegExp])[] = [
     /pod UID is empty$/,
   ],
   [
-    'F058 of a pod that is gone',
+    'of a pod that is gone',
     token({ extra: { ...bound, 'authentication.kubernetes.io/pod-name': ['gone'] } }),
     'INTERNAL',
     /^failed to get pod from k8s API server for cluster "prod": unable to query pods API: pods "gone" not found$/,
   ],
   [
-    'F058 of a pod that was recreated',
+    'of a pod that was recreated',
     token({ extra: { ...bound, 'authentication.kubernetes.io/pod-uid': ['old'] } }),
     'PERMISSION_DENIED',
     /^pod UID mismatch for pod "spire-agent-pjtkh" in cluster "prod": token bound to pod UID "old"$/,
@@ -391,7 +391,7 @@ const validated: readonly (readonly [readonly string[], boolean])[] = [
 ];
 for (const [audiences, accepted] of validated) {
   const answer = `audiences [${audiences.join(', ')}]`;
-  test(`F055 a review with ${answer} is ${accepted ? 'accepted' : 'refused'}`, async () => {
+  test(`a review with ${answer} is ${accepted ? 'accepted' : 'refused'}`, async () => {
     api.audiencesOverride = audiences;
     const attempt = attest({ cluster: 'prod', token: 'good' });
     const outcome = await attempt.then(
@@ -406,7 +406,7 @@ for (const [audiences, accepted] of validated) {
     );
   });
 
-  test(`F055 a review with ${answer} is accepted when no audience is configured`, async () => {
+  test(`a review with ${answer} is accepted when no audience is configured`, async () => {
     api.audiencesOverride = audiences;
     const clusters = { prod: { ...allowed, audience: [] } };
     await attest({ cluster: 'prod', token: 'good' }, clusters);
@@ -419,13 +419,13 @@ for (const [audiences, accepted] of validated) {
   });
 }
 
-test('F063 an API server that answers 500 and 429 is asked again', async () => {
+test('an API server that answers 500 and 429 is asked again', async () => {
   api.faults.push({ status: 500 }, { status: 429 });
   const { agentId } = await attest({ cluster: 'prod', token: 'good' });
   assert.match(agentId, /k8s_psat/);
 });
 
-test('F063 an API server that hangs or stays away is unavailable, never a refusal', async () => {
+test('an API server that hangs or stays away is unavailable, never a refusal', async () => {
   api.faults.push('hang');
   await assert.rejects(attest({ cluster: 'prod', token: 'good' }), {
     code: 'UNAVAILABLE',
@@ -444,7 +444,7 @@ test('a server without the right to review tokens says so and not Unavailable', 
   });
 });
 
-test('F056 no error holds the token', async () => {
+test('no error holds the token', async () => {
   const secret = 'eyJhbGciOi.secret.token';
   api.tokens.set(secret, token({ error: `[invalid bearer token, cannot read ${secret}]` }));
   const error: unknown = await attest({ cluster: 'prod', token: secret }).catch((e: unknown) => e);
@@ -452,14 +452,14 @@ test('F056 no error holds the token', async () => {
   assert.doesNotMatch(inspect(error, { depth: 9 }), /secret\.token/);
 });
 
-test('F062 a server without clusters starts and says that nothing can attest', async () => {
+test('a server without clusters starts and says that nothing can attest', async () => {
   const lines: string[] = [];
   const log = { ...silentLogger, info: (line: string) => lines.push(line) };
   await plugin({}, log);
   assert.deepEqual(lines, ['No clusters configured, PSAT attestation is effectively disabled']);
 });
 
-test('F066 a node that was rebuilt under its name is another agent', async () => {
+test('a node that was rebuilt under its name is another agent', async () => {
   const first = await attest({ cluster: 'prod', token: 'good' });
   api.objects.set('nodes/n1', { metadata: { uid: 'rebuilt' } });
   const second = await attest({ cluster: 'prod', token: 'good' });
@@ -524,7 +524,7 @@ for (const [claims, at] of moments) {
 
 const configs: readonly (readonly [string, Record<string, unknown>, RegExp])[] = [
   [
-    'F061 an empty allow list',
+    'an empty allow list',
     { prod: {} },
     /cluster \\?"prod\\?" configuration must have at least one service account allowed/,
   ],
