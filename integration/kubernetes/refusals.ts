@@ -20,7 +20,9 @@ export async function codeOf(server: RunningServer, attempt: Promise<unknown>): 
   const line = await eventually('the refusal is in the log', () =>
     server.process.output
       .split('\n')
-      .find((each) => /Refused an enrollment|Refusing enroll/.test(each) && each.includes(reference)),
+      .find(
+        (each) => /Refused an enrollment|Refusing enroll/.test(each) && each.includes(reference),
+      ),
   );
   return `${/ENR_\w+/.exec(line)?.[0] ?? ''}${heals ? ' heals' : ''}`;
 }

@@ -58,9 +58,12 @@ export function warnOfUnboundServers(
   for (const { profile: name } of clusters.all()) {
     const bound = profiles.bound(name);
     if (bound?.spec.mode !== 'kubernetes_token_review' || bound.apiServer !== '') continue;
-    log.warn('An enrollment profile is bound to no API server; update -rebind and bind make it so', {
-      enrollment_profile: name,
-      profile_version: bound.version,
-    });
+    log.warn(
+      'An enrollment profile is bound to no API server; update -rebind and bind make it so',
+      {
+        enrollment_profile: name,
+        profile_version: bound.version,
+      },
+    );
   }
 }

@@ -1,6 +1,12 @@
 import type { RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
 import { selectorText, type Selector } from '../../common/spiffe/selector.ts';
-import type { Agent, AgentFilter, EntryFilter, MatchBehavior, SetFilter } from '../datastore/datastore.ts';
+import type {
+  Agent,
+  AgentFilter,
+  EntryFilter,
+  MatchBehavior,
+  SetFilter,
+} from '../datastore/datastore.ts';
 
 /** Whether an entry is among those that the stores find by a filter. */
 export function entryMatcher(filter: EntryFilter): (entry: RegistrationEntry) => boolean {

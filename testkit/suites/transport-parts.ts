@@ -8,7 +8,11 @@ import { systemClock } from '../../common/clock/clock.ts';
 import { silentLogger } from '../../common/log/logger.ts';
 import { createPeerTracker, type FindShare } from '../../common/peertracker/peer-tracker.ts';
 import type { ServedMethod } from '../../common/rpc/contract.ts';
-import type { DialOptions, RpcChannel, TlsDialOptions } from '../../common/rpc/client/rpc-channel.ts';
+import type {
+  DialOptions,
+  RpcChannel,
+  TlsDialOptions,
+} from '../../common/rpc/client/rpc-channel.ts';
 import type { RpcServer, RpcServerOptions } from '../../common/rpc/server/rpc-server.ts';
 import { serveStream, serveUnary } from '../../common/rpc/serve.ts';
 import { bidi, rawCodec, serverStream, unary } from '../../common/rpc/services/method.ts';

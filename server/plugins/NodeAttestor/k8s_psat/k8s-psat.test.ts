@@ -175,11 +175,7 @@ const payloads: readonly (readonly [string, unknown, string])[] = [
     'nodeattestor(k8s_psat): failed to unmarshal data payload: cluster and token must be strings',
   ],
   ['an empty object', {}, 'nodeattestor(k8s_psat): missing cluster in attestation data'],
-  [
-    'no cluster',
-    { token: 't' },
-    'nodeattestor(k8s_psat): missing cluster in attestation data',
-  ],
+  ['no cluster', { token: 't' }, 'nodeattestor(k8s_psat): missing cluster in attestation data'],
   ['no token', { cluster: 'x' }, 'nodeattestor(k8s_psat): missing token in attestation data'],
   [
     'an unknown cluster',
