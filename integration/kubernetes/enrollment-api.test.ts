@@ -22,7 +22,7 @@ const names = '-namespace spire -serviceAccount spire-agent -daemonSet spire-age
 /** Each has its own limit of refusals, and kubeconfig. */
 const clusters = ['real', 'flooded', 'calm'];
 
-suite('enrolment and its API server', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
+suite('enrollment and its API server', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
   let k8s: EnrolledCluster;
   let webhook: TokenWebhook;
   let workspace: Workspace;

@@ -18,7 +18,7 @@ interface AgentStatus {
   readonly evidence: Readonly<Record<string, string>>;
 }
 
-suite('enrolment profiles on a real node', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
+suite('enrollment profiles on a real node', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
   let sigil: Deployment;
   before(async () => {
     sigil = await Deployment.start(['kubectl']);

@@ -25,7 +25,7 @@ const faulty: PodOptions = { ...unowned, account: 'other' };
 const mustReattest = { code: 'AGENT_MUST_REATTEST' };
 
 suite(
-  'enrolment profiles on a real API server',
+  'enrollment profiles on a real API server',
   { skip: reasonToSkip(), timeout: 1_200_000 },
   () => {
     let k8s: EnrolledCluster;
@@ -101,7 +101,7 @@ suite(
       return attest(await k8s.token(name, options.account, audiences));
     }
 
-    test('ENR-5 nobody enrols before there is a profile, nor while it is staged', async () => {
+    test('ENR-5 nobody enrolls before there is a profile, nor while it is staged', async () => {
       await k8s.pod('first');
       const token = await k8s.token('first');
       assert.equal(await codeOf(attest(token)), 'ENR_PROFILE_UNKNOWN heals');
@@ -128,7 +128,7 @@ suite(
         const line = `enrollment profile update -name real -audience ${audience}`;
         const { code, stderr } = await run(line);
         assert.equal(code, 1);
-        assert.match(stderr, /is one of the API server; enrolment needs one of its own/);
+        assert.match(stderr, /is one of the API server; enrollment needs one of its own/);
       }
     });
 
@@ -168,7 +168,7 @@ suite(
       assert.doesNotMatch(await ok('enrollment profile show -name real -all'), /: x$/m);
     });
 
-    test('ENR-3 SA-3 an enrolment token opens nothing but enrolment', async () => {
+    test('ENR-3 SA-3 an enrollment token opens nothing but enrollment', async () => {
       for (const error of await callWithBearer(server, await k8s.token('first'))) {
         // As SPIRE 1.15, which says UNAUTHENTICATED to nobody.
         assert.ok(hasCode(error, 'PERMISSION_DENIED'), String(error));
@@ -411,7 +411,7 @@ suite(
       ['ours', 'n1', fromSources],
       ['spire', 'n2', spire],
     ] as const;
-    test('agents of ours and of SPIRE enrol, and attest again by themselves within a sync after a new version', async () => {
+    test('agents of ours and of SPIRE enroll, and attest again by themselves within a sync after a new version', async () => {
       await k8s.remove('first');
       const start = async ([name, node, program]: (typeof programs)[number]) => {
         await k8s.pod(name, { node });
@@ -457,7 +457,7 @@ suite(
       assert.equal(await codeOf(attemptBy('new-set')), 'ENR_OWNER_MISMATCH');
     });
 
-    test('an enrolment costs one token review, one pod and one node; one that is refused again costs nothing', async () => {
+    test('an enrollment costs one token review, one pod and one node; one that is refused again costs nothing', async () => {
       const token = await k8s.token('new-account');
       const refused = await k8s.token('new-set');
       assert.deepEqual(await costOf(k8s, () => attest(token)), { reviews: 1, pods: 1, nodes: 1 });
@@ -516,7 +516,7 @@ suite(
       await assert.rejects(server.start());
       assert.match(
         server.process.output,
-        /enrolment audience is one of the API server: \\?"https:\/\/kubernetes\.default\.svc\\?" of \\?"second\\?"/,
+        /enrollment audience is one of the API server: \\?"https:\/\/kubernetes\.default\.svc\\?" of \\?"second\\?"/,
       );
     });
   },
