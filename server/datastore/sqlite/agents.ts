@@ -53,9 +53,7 @@ export class SqliteAgents implements AgentStore {
   }
 
   async attest(record: AttestationRecord, nowMs: number): Promise<AttestOutcome> {
-    return Promise.resolve(
-      this.#connection.write('normal', () => this.#recordAttestation(record, nowMs)),
-    );
+    return this.#connection.write('normal', () => this.#recordAttestation(record, nowMs));
   }
 
   async consumeTokenAndAttest(
@@ -63,18 +61,16 @@ export class SqliteAgents implements AgentStore {
     record: AttestationRecord,
     nowMs: number,
   ): Promise<AttestOutcome> {
-    return Promise.resolve(
-      this.#connection.write('full', () => {
-        const stored = this.#tokens.find(token);
-        if (stored === undefined) return 'token_unknown';
-        if (stored.expiresAtMs < nowMs) return 'token_expired';
-        const outcome = this.#recordAttestation(record, nowMs);
-        if (outcome !== 'attested') return outcome;
-        this.#tokens.delete(token);
-        if (stored.alias !== undefined) this.#createAlias(record.spiffeId, stored.alias, nowMs);
-        return outcome;
-      }),
-    );
+    return this.#connection.write('full', () => {
+      const stored = this.#tokens.find(token);
+      if (stored === undefined) return 'token_unknown';
+      if (stored.expiresAtMs < nowMs) return 'token_expired';
+      const outcome = this.#recordAttestation(record, nowMs);
+      if (outcome !== 'attested') return outcome;
+      this.#tokens.delete(token);
+      if (stored.alias !== undefined) this.#createAlias(record.spiffeId, stored.alias, nowMs);
+      return outcome;
+    });
   }
 
   async useTokenAndAttest(
@@ -91,12 +87,11 @@ export class SqliteAgents implements AgentStore {
       if (spiffeId !== undefined) this.#createAlias(record.spiffeId, { entryId, spiffeId }, nowMs);
       return outcome;
     };
-    // eslint-disable-next-line @typescript-eslint/require-await -- what it throws must reject
-    return outcomeOf(async () => this.#connection.write('full', use));
+    return outcomeOf(() => this.#connection.write('full', use));
   }
 
   async createJoinToken(token: JoinToken): Promise<boolean> {
-    return Promise.resolve(this.#connection.write('full', () => this.#tokens.create(token)));
+    return this.#connection.write('full', () => this.#tokens.create(token));
   }
 
   async findJoinToken(hash: TokenHash): Promise<JoinToken | undefined> {
@@ -104,7 +99,7 @@ export class SqliteAgents implements AgentStore {
   }
 
   async pruneJoinTokens(nowMs: number): Promise<number> {
-    return Promise.resolve(this.#connection.write('normal', () => this.#tokens.prune(nowMs)));
+    return this.#connection.write('normal', () => this.#tokens.prune(nowMs));
   }
 
   async find(id: SpiffeId): Promise<Agent | undefined> {
@@ -173,7 +168,7 @@ export class SqliteAgents implements AgentStore {
   }
 
   async delete(id: SpiffeId, nowMs: number): Promise<boolean> {
-    return Promise.resolve(this.#connection.write('full', () => this.#deleteOne(id, nowMs)));
+    return this.#connection.write('full', () => this.#deleteOne(id, nowMs));
   }
 
   async ban(id: SpiffeId, nowMs: number): Promise<boolean> {
@@ -187,21 +182,19 @@ export class SqliteAgents implements AgentStore {
   }
 
   async prune(options: AgentPruning, nowMs: number): Promise<readonly SpiffeId[]> {
-    return Promise.resolve(
-      this.#connection.write('normal', () => {
-        const rows = this.#connection.all(
-          `SELECT spiffe_id FROM agents
+    return this.#connection.write('normal', () => {
+      const rows = this.#connection.all(
+        `SELECT spiffe_id FROM agents
            WHERE max(expires_at_ms, new_expires_at_ms) < ? AND serial_number <> ''
              AND (can_reattest = 1 OR ?) ORDER BY expires_at_ms LIMIT ?`,
-          options.expiredBeforeMs,
-          Number(options.includeTofu),
-          options.limit,
-        );
-        const ids = rows.map((row) => String(row['spiffe_id']) as SpiffeId);
-        for (const id of ids) this.#deleteOne(id, nowMs);
-        return ids;
-      }),
-    );
+        options.expiredBeforeMs,
+        Number(options.includeTofu),
+        options.limit,
+      );
+      const ids = rows.map((row) => String(row['spiffe_id']) as SpiffeId);
+      for (const id of ids) this.#deleteOne(id, nowMs);
+      return ids;
+    });
   }
 
   #change(
@@ -210,12 +203,11 @@ export class SqliteAgents implements AgentStore {
     nowMs: number,
     update: () => number,
   ): Promise<boolean> {
-    const changed = this.#connection.write(durability, () => {
+    return this.#connection.write(durability, () => {
       if (update() === 0) return false;
       this.#changes.record('agent', id, nowMs);
       return true;
     });
-    return Promise.resolve(changed);
   }
 
   #recordAttestation(record: AttestationRecord, nowMs: number): AttestOutcome {

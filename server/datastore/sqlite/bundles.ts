@@ -41,18 +41,15 @@ export class SqliteBundles implements BundleStore {
   }
 
   async create(bundle: Bundle, nowMs: number): Promise<boolean> {
-    return Promise.resolve(
-      this.#connection.write('full', () => {
-        if (this.#findOne(bundle.trustDomain) !== undefined) return false;
-        this.put(bundle, nowMs);
-        return true;
-      }),
-    );
+    return this.#connection.write('full', () => {
+      if (this.#findOne(bundle.trustDomain) !== undefined) return false;
+      this.put(bundle, nowMs);
+      return true;
+    });
   }
 
   async set(bundle: Bundle, nowMs: number): Promise<void> {
-    this.#connection.write('full', () => this.put(bundle, nowMs));
-    return Promise.resolve();
+    await this.#connection.write('full', () => this.put(bundle, nowMs));
   }
 
   async update(
@@ -60,15 +57,13 @@ export class SqliteBundles implements BundleStore {
     parts: BundleParts,
     nowMs: number,
   ): Promise<Bundle | undefined> {
-    return Promise.resolve(
-      this.#connection.write('full', () => {
-        const stored = this.#findOne(trustDomain);
-        if (stored === undefined) return undefined;
-        const updated = { ...stored, ...parts };
-        this.put(updated, nowMs);
-        return updated;
-      }),
-    );
+    return this.#connection.write('full', () => {
+      const stored = this.#findOne(trustDomain);
+      if (stored === undefined) return undefined;
+      const updated = { ...stored, ...parts };
+      this.put(updated, nowMs);
+      return updated;
+    });
   }
 
   async delete(
@@ -76,9 +71,7 @@ export class SqliteBundles implements BundleStore {
     mode: BundleDeleteMode,
     nowMs: number,
   ): Promise<BundleDeleteOutcome> {
-    return Promise.resolve(
-      this.#connection.write('full', () => this.#deleteOne(trustDomain, mode, nowMs)),
-    );
+    return this.#connection.write('full', () => this.#deleteOne(trustDomain, mode, nowMs));
   }
 
   async change(
@@ -86,16 +79,14 @@ export class SqliteBundles implements BundleStore {
     change: (stored: Bundle) => BundleAuthorities | undefined,
     nowMs: number,
   ): Promise<Bundle> {
-    return Promise.resolve(
-      this.#connection.write('full', () => {
-        const stored = this.#findOne(trustDomain) ?? emptyBundle(trustDomain);
-        const authorities = change(stored);
-        if (authorities === undefined) return stored;
-        const changed = { ...stored, ...authorities, sequenceNumber: stored.sequenceNumber + 1 };
-        this.put(changed, nowMs);
-        return changed;
-      }),
-    );
+    return this.#connection.write('full', () => {
+      const stored = this.#findOne(trustDomain) ?? emptyBundle(trustDomain);
+      const authorities = change(stored);
+      if (authorities === undefined) return stored;
+      const changed = { ...stored, ...authorities, sequenceNumber: stored.sequenceNumber + 1 };
+      this.put(changed, nowMs);
+      return changed;
+    });
   }
 
   #deleteOne(trustDomain: TrustDomain, mode: BundleDeleteMode, nowMs: number): BundleDeleteOutcome {

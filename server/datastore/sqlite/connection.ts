@@ -4,7 +4,8 @@ import {
   type SQLOutputValue,
   type StatementSync,
 } from 'node:sqlite';
-import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
+import { systemClock, type Clock } from '../../../common/clock/clock.ts';
+import { hasCode, SpiffeError } from '../../../common/errors/spiffe-error.ts';
 
 /** `full` is on the disk at commit, `normal` survives the death of the process. */
 export type Durability = 'normal' | 'full';
@@ -13,20 +14,26 @@ type Row = Record<string, SQLOutputValue>;
 
 /** How long a write waits for another process that holds the database. */
 const busyTimeoutMs = 5000;
+const lockPollMs = 5;
+const inUse = 'database is in use by another process';
 
 /**
- * One connection with prepared statements. Everything is synchronous: a transaction begins and ends
- * within one call, so nothing else of this process can come in between.
+ * One connection with prepared statements. A transaction is synchronous from its beginning to its
+ * end, so nothing else of this process can come in between.
  */
 export class Connection {
   readonly #db: DatabaseSync;
   readonly #statements = new Map<string, StatementSync>();
+  readonly #clock: Clock;
+  /** Settles with the last write that waits for the lock; undefined when none waits. */
+  #waiting: Promise<unknown> | undefined;
   #durability: Durability | undefined;
   #inTransaction = false;
   #afterCommit: (() => void)[] = [];
 
   /** Opens or creates the file. Throws STORAGE_FAILED. */
-  constructor(path: string) {
+  constructor(path: string, clock: Clock = systemClock) {
+    this.#clock = clock;
     try {
       this.#db = new DatabaseSync(path, {
         enableForeignKeyConstraints: true,
@@ -62,10 +69,73 @@ export class Connection {
     this.#guard(() => this.#db.exec(sql));
   }
 
-  /** Runs `work` in one transaction; what it throws rolls everything back. */
-  write<T>(durability: Durability, work: () => T): T {
+  /**
+   * Runs `work` in one transaction; what it throws rolls everything back. While another process holds the write lock,
+   * writes wait in order without blocking this process, and reject with STORAGE_UNAVAILABLE after 5 s.
+   */
+  async write<T>(durability: Durability, work: () => T): Promise<T> {
+    if (this.#waiting === undefined && this.#tryToBegin(durability)) return this.#finish(work);
+    const result = this.#writeAfter(this.#waiting, durability, work);
+    const settled = result.catch(() => undefined);
+    this.#waiting = settled;
+    await settled;
+    if (this.#waiting === settled) this.#waiting = undefined;
+    return result;
+  }
+
+  /** As `write`, but the whole process waits for the lock. For migrations, which run before anything is served. */
+  writeBlocking<T>(durability: Durability, work: () => T): T {
+    this.#begin(durability);
+    return this.#finish(work);
+  }
+
+  /** Runs `listener` when the transaction under way has become visible; forgotten when it rolls back. */
+  afterCommit(listener: () => void): void {
+    if (this.#inTransaction && !this.#afterCommit.includes(listener)) {
+      this.#afterCommit.push(listener);
+    }
+  }
+
+  close(): void {
+    this.#statements.clear();
+    this.#guard(() => this.#db.close());
+  }
+
+  async #writeAfter<T>(
+    earlier: Promise<unknown> | undefined,
+    durability: Durability,
+    work: () => T,
+  ): Promise<T> {
+    const deadlineMs = this.#clock.monotonic() + busyTimeoutMs;
+    await earlier;
+    while (!this.#tryToBegin(durability)) {
+      if (this.#clock.monotonic() >= deadlineMs)
+        throw new SpiffeError('STORAGE_UNAVAILABLE', inUse);
+      await this.#clock.sleep(lockPollMs);
+    }
+    return this.#finish(work);
+  }
+
+  /** Reads keep SQLite's own timeout: with a write-ahead log they wait only while a crashed writer's log is recovered. */
+  #tryToBegin(durability: Durability): boolean {
+    this.script('PRAGMA busy_timeout = 0');
+    try {
+      this.#begin(durability);
+      return true;
+    } catch (error) {
+      if (hasCode(error, 'STORAGE_UNAVAILABLE') && error.message === inUse) return false;
+      throw error;
+    } finally {
+      this.script(`PRAGMA busy_timeout = ${busyTimeoutMs}`);
+    }
+  }
+
+  #begin(durability: Durability): void {
     this.#setDurability(durability);
     this.script('BEGIN IMMEDIATE');
+  }
+
+  #finish<T>(work: () => T): T {
     this.#inTransaction = true;
     let result: T;
     try {
@@ -79,18 +149,6 @@ export class Connection {
     }
     this.#runAfterCommit();
     return result;
-  }
-
-  /** Runs `listener` when the transaction under way has become visible; forgotten when it rolls back. */
-  afterCommit(listener: () => void): void {
-    if (this.#inTransaction && !this.#afterCommit.includes(listener)) {
-      this.#afterCommit.push(listener);
-    }
-  }
-
-  close(): void {
-    this.#statements.clear();
-    this.#guard(() => this.#db.close());
   }
 
   #runAfterCommit(): void {
@@ -137,8 +195,8 @@ export class Connection {
 
 /** SQLite's primary result codes that another time may not come. */
 const passingFaults: ReadonlyMap<number, string> = new Map([
-  [5, 'database is in use by another process'],
-  [6, 'database is in use by another process'],
+  [5, inUse],
+  [6, inUse],
   [13, 'disk of the database is full'],
 ]);
 

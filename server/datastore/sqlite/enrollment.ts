@@ -41,12 +41,11 @@ export class SqliteEnrollment implements EnrollmentStore {
     decide: (stored: readonly EnrollmentProfile[]) => readonly EnrollmentProfile[],
     nowMs: number,
   ): Promise<void> {
-    this.#connection.write('full', () => {
+    await this.#connection.write('full', () => {
       const written = decide(this.#versionsOf(name));
       for (const profile of written) this.#put(profile);
       if (written.length > 0) this.#changes.record('enrollment', name, nowMs);
     });
-    return Promise.resolve();
   }
 
   async findOnNode(cluster: string, nodeUid: string, nowMs: number): Promise<readonly Agent[]> {
@@ -54,10 +53,8 @@ export class SqliteEnrollment implements EnrollmentStore {
   }
 
   async pruneUses(nowMs: number): Promise<number> {
-    return Promise.resolve(
-      this.#connection.write('normal', () =>
-        this.#connection.run('DELETE FROM enrollment_uses WHERE expires_at_ms < ?', nowMs),
-      ),
+    return this.#connection.write('normal', () =>
+      this.#connection.run('DELETE FROM enrollment_uses WHERE expires_at_ms < ?', nowMs),
     );
   }
 

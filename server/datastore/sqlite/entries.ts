@@ -30,23 +30,19 @@ export class SqliteEntries implements EntryStore {
   }
 
   async create(entries: readonly NewEntry[], nowMs: number): Promise<readonly CreateOutcome[]> {
-    return Promise.resolve(
-      this.#connection.write('normal', () => entries.map((entry) => this.createOne(entry, nowMs))),
+    return this.#connection.write('normal', () =>
+      entries.map((entry) => this.createOne(entry, nowMs)),
     );
   }
 
   async update(updates: readonly EntryUpdate[], nowMs: number): Promise<readonly UpdateOutcome[]> {
-    return Promise.resolve(
-      this.#connection.write('normal', () =>
-        updates.map((update) => this.#updateOne(update, nowMs)),
-      ),
+    return this.#connection.write('normal', () =>
+      updates.map((update) => this.#updateOne(update, nowMs)),
     );
   }
 
   async delete(ids: readonly string[], nowMs: number): Promise<readonly boolean[]> {
-    return Promise.resolve(
-      this.#connection.write('normal', () => ids.map((id) => this.deleteOne(id, nowMs))),
-    );
+    return this.#connection.write('normal', () => ids.map((id) => this.deleteOne(id, nowMs)));
   }
 
   async find(id: string): Promise<RegistrationEntry | undefined> {
@@ -74,19 +70,17 @@ export class SqliteEntries implements EntryStore {
   }
 
   async prune(nowMs: number, limit: number): Promise<readonly RegistrationEntry[]> {
-    return Promise.resolve(
-      this.#connection.write('normal', () => {
-        const expired = this.#connection
-          .all(
-            'SELECT * FROM entries WHERE expires_at_ms > 0 AND expires_at_ms < ? LIMIT ?',
-            nowMs,
-            limit,
-          )
-          .map(parseEntryRow);
-        for (const entry of expired) this.deleteOne(entry.id, nowMs);
-        return expired;
-      }),
-    );
+    return this.#connection.write('normal', () => {
+      const expired = this.#connection
+        .all(
+          'SELECT * FROM entries WHERE expires_at_ms > 0 AND expires_at_ms < ? LIMIT ?',
+          nowMs,
+          limit,
+        )
+        .map(parseEntryRow);
+      for (const entry of expired) this.deleteOne(entry.id, nowMs);
+      return expired;
+    });
   }
 
   /** Creates an entry within the transaction under way. */

@@ -36,13 +36,11 @@ export class SqliteFederation implements FederationStore {
     bundle: Bundle | undefined,
     nowMs: number,
   ): Promise<boolean> {
-    return Promise.resolve(
-      this.#connection.write('full', () => {
-        if (this.#findOne(relationship.trustDomain) !== undefined) return false;
-        this.#put(relationship, bundle, nowMs);
-        return true;
-      }),
-    );
+    return this.#connection.write('full', () => {
+      if (this.#findOne(relationship.trustDomain) !== undefined) return false;
+      this.#put(relationship, bundle, nowMs);
+      return true;
+    });
   }
 
   async update(
@@ -51,29 +49,25 @@ export class SqliteFederation implements FederationStore {
     bundle: Bundle | undefined,
     nowMs: number,
   ): Promise<FederationRelationship | undefined> {
-    return Promise.resolve(
-      this.#connection.write('full', () => {
-        const stored = this.#findOne(trustDomain);
-        if (stored === undefined) return undefined;
-        const updated = { ...stored, ...parts };
-        this.#put(updated, bundle, nowMs);
-        return updated;
-      }),
-    );
+    return this.#connection.write('full', () => {
+      const stored = this.#findOne(trustDomain);
+      if (stored === undefined) return undefined;
+      const updated = { ...stored, ...parts };
+      this.#put(updated, bundle, nowMs);
+      return updated;
+    });
   }
 
   async delete(trustDomain: TrustDomain, nowMs: number): Promise<boolean> {
-    return Promise.resolve(
-      this.#connection.write('full', () => {
-        if (this.#findOne(trustDomain) === undefined) return false;
-        this.#connection.run(
-          'DELETE FROM federation_relationships WHERE trust_domain = ?',
-          trustDomain,
-        );
-        this.#changes.record('federation', trustDomain, nowMs);
-        return true;
-      }),
-    );
+    return this.#connection.write('full', () => {
+      if (this.#findOne(trustDomain) === undefined) return false;
+      this.#connection.run(
+        'DELETE FROM federation_relationships WHERE trust_domain = ?',
+        trustDomain,
+      );
+      this.#changes.record('federation', trustDomain, nowMs);
+      return true;
+    });
   }
 
   #findOne(trustDomain: TrustDomain): FederationRelationship | undefined {

@@ -26,23 +26,21 @@ export class SqliteFleet implements FleetStore {
   }
 
   async issue({ agentId, binding, digest, expiresAtMs, id }: NodeToken): Promise<boolean> {
-    return Promise.resolve(
-      this.#connection.write('normal', () => {
-        const written = this.#connection.run(
-          `INSERT INTO node_tokens (agent_id, id, key_id, hash, expires_at_ms, binding)
+    return this.#connection.write('normal', () => {
+      const written = this.#connection.run(
+        `INSERT INTO node_tokens (agent_id, id, key_id, hash, expires_at_ms, binding)
            SELECT spiffe_id, ?, ?, ?, ?, ? FROM agents WHERE spiffe_id = ? AND serial_number <> ''
            ON CONFLICT (agent_id) DO UPDATE SET id = excluded.id, key_id = excluded.key_id,
              hash = excluded.hash, expires_at_ms = excluded.expires_at_ms, binding = excluded.binding`,
-          id,
-          digest.keyId,
-          digest.hash,
-          expiresAtMs,
-          bindingText(binding),
-          agentId,
-        );
-        return written === 1;
-      }),
-    );
+        id,
+        digest.keyId,
+        digest.hash,
+        expiresAtMs,
+        bindingText(binding),
+        agentId,
+      );
+      return written === 1;
+    });
   }
 
   async report(
@@ -54,9 +52,7 @@ export class SqliteFleet implements FleetStore {
     // Anybody may make up tokens: one that is no good waits for no writer, and makes none wait.
     const judged = this.#judge(token, bindingOf, nowMs);
     if (judged.kind !== 'good') return Promise.resolve(judged);
-    return Promise.resolve(
-      this.#connection.write('normal', () => this.#report(token, bindingOf, report, nowMs)),
-    );
+    return this.#connection.write('normal', () => this.#report(token, bindingOf, report, nowMs));
   }
 
   async findReports(agentIds: readonly SpiffeId[]): Promise<readonly StoredReport[]> {

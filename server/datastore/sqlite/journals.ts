@@ -26,21 +26,19 @@ export class SqliteJournals implements JournalStore {
     data: Uint8Array,
     nowMs: number,
   ): Promise<number> {
-    return Promise.resolve(
-      this.#connection.write('full', () => {
-        const row = this.#connection.get(
-          `INSERT INTO ca_journals (row_id, active_authority_id, data, updated_at_ms) VALUES (?, ?, ?, ?)
+    return this.#connection.write('full', () => {
+      const row = this.#connection.get(
+        `INSERT INTO ca_journals (row_id, active_authority_id, data, updated_at_ms) VALUES (?, ?, ?, ?)
            ON CONFLICT (row_id) DO UPDATE SET active_authority_id = excluded.active_authority_id,
              data = excluded.data, updated_at_ms = excluded.updated_at_ms
            RETURNING row_id`,
-          id ?? null,
-          activeAuthorityId,
-          data,
-          nowMs,
-        );
-        return Number(row?.['row_id']);
-      }),
-    );
+        id ?? null,
+        activeAuthorityId,
+        data,
+        nowMs,
+      );
+      return Number(row?.['row_id']);
+    });
   }
 
   async list(page: PageRequest): Promise<Page<StoredJournal>> {
@@ -50,10 +48,8 @@ export class SqliteJournals implements JournalStore {
   }
 
   async prune(beforeMs: number): Promise<number> {
-    return Promise.resolve(
-      this.#connection.write('full', () =>
-        this.#connection.run('DELETE FROM ca_journals WHERE updated_at_ms < ?', beforeMs),
-      ),
+    return this.#connection.write('full', () =>
+      this.#connection.run('DELETE FROM ca_journals WHERE updated_at_ms < ?', beforeMs),
     );
   }
 }

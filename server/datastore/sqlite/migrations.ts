@@ -208,7 +208,7 @@ function storedVersion(connection: Connection): number {
 }
 
 function apply(connection: Connection, step: number, options: MigrationOptions): void {
-  connection.write('full', () => {
+  connection.writeBlocking('full', () => {
     // Another server may have migrated between our look and our lock.
     if (storedVersion(connection) > step) return;
     connection.script(

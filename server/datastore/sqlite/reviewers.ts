@@ -20,7 +20,7 @@ export class SqliteReviewers implements ReviewerStore {
   }
 
   async makeCurrent(cluster: string, version: string, path: string, nowMs: number): Promise<void> {
-    this.#connection.write('full', () => {
+    await this.#connection.write('full', () => {
       this.#connection.run(
         `UPDATE reviewer_versions SET previous_since_ms = ?, path = ''
          WHERE cluster = ? AND version <> ? AND previous_since_ms = 0`,
@@ -38,7 +38,6 @@ export class SqliteReviewers implements ReviewerStore {
         nowMs,
       );
     });
-    return Promise.resolve();
   }
 
   async notePrevious(
@@ -47,7 +46,7 @@ export class SqliteReviewers implements ReviewerStore {
     path: string,
     nowMs: number,
   ): Promise<ReviewerVersion> {
-    const row = this.#connection.write('full', () =>
+    const row = await this.#connection.write('full', () =>
       this.#connection.get(
         `INSERT INTO reviewer_versions (cluster, version, path, previous_since_ms) VALUES (?, ?, ?, ?)
          ON CONFLICT DO UPDATE SET path = excluded.path, previous_since_ms =
@@ -59,15 +58,13 @@ export class SqliteReviewers implements ReviewerStore {
         nowMs,
       ),
     );
-    return Promise.resolve(parseReviewerRow(row ?? {}));
+    return parseReviewerRow(row ?? {});
   }
 
   async retire(cluster: string, nowMs: number): Promise<number> {
     const sql = `UPDATE reviewer_versions SET retired_at_ms = ?
       WHERE cluster = ? AND previous_since_ms > 0 AND retired_at_ms = 0`;
-    return Promise.resolve(
-      this.#connection.write('full', () => this.#connection.run(sql, nowMs, cluster)),
-    );
+    return this.#connection.write('full', () => this.#connection.run(sql, nowMs, cluster));
   }
 
   #find(cluster: string, version: string): ReviewerVersion | undefined {

@@ -28,16 +28,14 @@ export class SqliteTokens implements TokenStore {
   }
 
   async create(token: NewBootstrapToken): Promise<boolean> {
-    return Promise.resolve(
-      this.#connection.write('full', () => {
-        const inserted = this.#connection.run(
-          `INSERT INTO bootstrap_tokens (${bootstrapColumns})
+    return this.#connection.write('full', () => {
+      const inserted = this.#connection.run(
+        `INSERT INTO bootstrap_tokens (${bootstrapColumns})
            VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING`,
-          ...bootstrapValues(token),
-        );
-        return inserted === 1;
-      }),
-    );
+        ...bootstrapValues(token),
+      );
+      return inserted === 1;
+    });
   }
 
   async find(ids: readonly string[]): Promise<BootstrapToken | undefined> {
@@ -53,9 +51,7 @@ export class SqliteTokens implements TokenStore {
   async revoke(id: string, nowMs: number): Promise<boolean> {
     const sql = `UPDATE bootstrap_tokens
       SET revoked_at_ms = CASE revoked_at_ms WHEN 0 THEN ? ELSE revoked_at_ms END WHERE id = ?`;
-    return Promise.resolve(
-      this.#connection.write('full', () => this.#connection.run(sql, nowMs, id) === 1),
-    );
+    return this.#connection.write('full', () => this.#connection.run(sql, nowMs, id) === 1);
   }
 
   async countByKey(nowMs: number): Promise<readonly KeyUse[]> {
@@ -72,11 +68,11 @@ export class SqliteTokens implements TokenStore {
 
   async forgetKeys(keyIds: readonly string[]): Promise<number> {
     const where = 'WHERE key_id IN (SELECT value FROM json_each(?))';
-    return Promise.resolve(this.#deleteFromBoth('full', where, JSON.stringify(keyIds)));
+    return this.#deleteFromBoth('full', where, JSON.stringify(keyIds));
   }
 
   async prune(nowMs: number): Promise<number> {
-    return Promise.resolve(this.#deleteFromBoth('normal', 'WHERE expires_at_ms < ?', nowMs));
+    return this.#deleteFromBoth('normal', 'WHERE expires_at_ms < ?', nowMs);
   }
 
   /** Counts one use, within the transaction of the caller; says why if the token admits nobody. */
@@ -117,7 +113,11 @@ export class SqliteTokens implements TokenStore {
     return row === undefined ? undefined : parseBootstrapRow(row);
   }
 
-  #deleteFromBoth(durability: 'full' | 'normal', where: string, value: string | number): number {
+  #deleteFromBoth(
+    durability: 'full' | 'normal',
+    where: string,
+    value: string | number,
+  ): Promise<number> {
     return this.#connection.write(
       durability,
       () =>
