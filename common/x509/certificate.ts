@@ -68,6 +68,7 @@ const understood: ReadonlySet<string> = new Set([
   extensionOids.keyUsage,
   extensionOids.subjectAltName,
   extensionOids.basicConstraints,
+  extensionOids.nameConstraints,
   extensionOids.extKeyUsage,
   extensionOids.certificatePolicies,
 ]);

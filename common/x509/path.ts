@@ -1,7 +1,8 @@
 import { X509Certificate, type KeyObject } from 'node:crypto';
 import { SpiffeError } from '../errors/spiffe-error.ts';
 import { hasKeyUsage, unknownCriticalExtensions, type Certificate } from './certificate.ts';
-import { extensionOids, keyUsages } from './extensions.ts';
+import { keyUsages } from './extensions.ts';
+import { checkNameConstraints } from './name-constraints.ts';
 import { isAcceptedAlgorithm } from './signature.ts';
 
 /**
@@ -98,6 +99,8 @@ function accepts(issuer: Certificate, path: readonly Certificate[], search: Sear
   try {
     checkOne(issuer, search.nowMs);
     checkIssuer(issuer, path, search.keyUsageOptional === true);
+    // Only on a complete path, so that a stranger's constraints cost us no work.
+    if (search.roots.includes(issuer)) checkNames([...path, issuer]);
     return true;
   } catch (error) {
     if (!(error instanceof SpiffeError)) throw error;
@@ -125,11 +128,6 @@ function signed(issuer: Certificate, child: Certificate, search: Search): boolea
 
 function checkOne(certificate: Certificate, nowMs: number): void {
   const [unknown] = unknownCriticalExtensions(certificate);
-  if (certificate.extensions.has(extensionOids.nameConstraints)) {
-    throw invalid(
-      `certificate ${JSON.stringify(certificate.subject)} has name constraints, which are not supported`,
-    );
-  }
   if (unknown !== undefined) throw invalid(`x509: unhandled critical extension ${unknown}`);
   if (!isAcceptedAlgorithm(certificate.signatureAlgorithm)) {
     throw invalid(`signature algorithm ${certificate.signatureAlgorithm} is not accepted`);
@@ -163,6 +161,14 @@ function checkIssuer(
   const between = path.slice(1).filter((member) => !isSelfIssued(member)).length;
   if (issuer.pathLength !== undefined && between > issuer.pathLength) {
     throw invalid(`signing certificate ${name} allows ${issuer.pathLength} intermediates below it`);
+  }
+}
+
+/** Each CA constrains the certificates below it, except self-issued intermediates (RFC 5280 §6.1.3). */
+function checkNames(path: readonly Certificate[]): void {
+  for (const [at, issuer] of path.entries()) {
+    const below = path.slice(0, at).filter((member, depth) => depth === 0 || !isSelfIssued(member));
+    checkNameConstraints(issuer, below);
   }
 }
 

@@ -175,7 +175,7 @@ const badIssuers: readonly [string, Partial<TestCaOptions>, ErrorCode, RegExp][]
     /unhandled critical/,
   ],
   [
-    'has name constraints',
+    'has empty name constraints',
     { extraExtensions: [nameConstraints] },
     'CERTIFICATE_INVALID',
     /name constraints/,
