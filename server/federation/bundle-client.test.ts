@@ -217,3 +217,12 @@ test('the endpoint answers GET of its root alone, with the document of the momen
 });
 
 const noMore = { address: '', authorization: '', query: '', body: new Uint8Array() };
+
+test('https_spiffe at an endpoint with a web certificate names the profile that fits', async (t) => {
+  const issuer: typeof ca = {
+    ...ca!,
+    issue: (id, options) => ca!.issue(id, { ...options, fault: 'no_uri' }),
+  };
+  const url = await serve(t, document, { issuer });
+  await assert.rejects(fetchBundle(url, spiffe), /maybe use https_web instead of https_spiffe/);
+});

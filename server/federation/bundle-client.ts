@@ -82,6 +82,7 @@ export class BundleClient {
     if (roots === undefined) throw new NoEndpointBundle(trustDomain);
     return {
       verify(socket) {
+        requireSpiffeId(socket);
         const rootsOf = (name: TrustDomain) => (name === trustDomain ? roots : undefined);
         const { spiffeId } = verifyX509Svid(presentedChain(socket), rootsOf, clock.now());
         if (spiffeId === endpointSpiffeId) return;
@@ -113,6 +114,14 @@ function checkWebServer(socket: TLSSocket): void {
       ? `failed to authenticate bundle endpoint: ${reason}`
       : `failed to authenticate bundle endpoint using web authentication but the server certificate contains SPIFFE ID ${JSON.stringify(spiffeId)}: maybe use https_spiffe instead of https_web: ${reason}`;
   throw new SpiffeError('UNKNOWN_AUTHORITY', text);
+}
+
+function requireSpiffeId(socket: TLSSocket): void {
+  if (spiffeIdShown(socket) !== undefined) return;
+  throw new SpiffeError(
+    'CERTIFICATE_INVALID',
+    'failed to authenticate bundle endpoint using SPIFFE authentication because the server certificate contains no URI SAN with a SPIFFE ID: maybe use https_web instead of https_spiffe',
+  );
 }
 
 function spiffeIdShown(socket: TLSSocket): string | undefined {

@@ -274,3 +274,20 @@ test('it ends with its signal, and nothing is left waiting', async (t) => {
   await settle();
   assert.equal(clock.pending, 0);
 });
+
+test('a partner that stays away is one error an hour, another reason is told at once, and so is its return', async (t) => {
+  const { clock, logs, run, world } = setUp(t, [web]);
+  const errors = () => logs.filter((line) => line.startsWith('Error updating bundle')).length;
+  world.answer = () => Promise.reject(new Error(`connection refused at ${clock.now()}`));
+  await run();
+  await clock.advance(59 * 60_000);
+  assert.equal(errors(), 1);
+  await clock.advance(60_000);
+  assert.equal(errors(), 2);
+  world.answer = () => Promise.reject(new Error('unknown authority'));
+  await clock.advance(60_000);
+  assert.equal(errors(), 3);
+  world.answer = () => Promise.resolve(bundleOf(first));
+  await clock.advance(60_000);
+  assert.equal(logs.at(-1), 'Bundle endpoint answers again');
+});

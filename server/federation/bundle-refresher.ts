@@ -10,6 +10,7 @@ import {
 } from '../../common/spiffe/federation-relationship.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import { fetchFault, NoEndpointBundle } from './bundle-client.ts';
+import { OutageLog } from './outage-log.ts';
 import { refreshDelayMs } from './refresh-schedule.ts';
 import { sameBundle } from './same-bundle.ts';
 import { Slots } from './slots.ts';
@@ -104,8 +105,9 @@ export class BundleRefresher {
   }
 
   #follow(managed: Managed): void {
-    const { log, random } = this.#options;
+    const { clock, log, random } = this.#options;
     const { trustDomain } = managed.relationship;
+    const outage = new OutageLog(trustDomain, clock, log);
     // Never undefined: only `run` leads here.
     const signal = AbortSignal.any([this.#signal ?? managed.ending.signal, managed.ending.signal]);
     runLoop(
@@ -113,7 +115,7 @@ export class BundleRefresher {
       (error) => log.error('Bundle refresh ended', { trust_domain_id: trustDomain, error }),
       async () => {
         while (!signal.aborted) {
-          const failed = !(await this.#tryToUpdate(managed, signal));
+          const failed = !(await this.#tryToUpdate(managed, outage, signal));
           const bundle = this.#options.bundles.get(trustDomain);
           await managed.alarm.wait(refreshDelayMs({ failed, bundle }, random), signal);
         }
@@ -121,15 +123,13 @@ export class BundleRefresher {
     );
   }
 
-  async #tryToUpdate(managed: Managed, signal: AbortSignal): Promise<boolean> {
+  async #tryToUpdate(managed: Managed, outage: OutageLog, signal: AbortSignal): Promise<boolean> {
     try {
       await this.#slots.run(() => this.#update(managed));
+      outage.succeeded();
       return true;
     } catch (error) {
-      if (!signal.aborted) {
-        const { trustDomain } = managed.relationship;
-        this.#options.log.error('Error updating bundle', { trust_domain_id: trustDomain, error });
-      }
+      if (!signal.aborted) outage.failed(error);
       return false;
     }
   }
