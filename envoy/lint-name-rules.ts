@@ -33,6 +33,12 @@ export const nameRules: readonly Rule[] = [
       config.contexts.filter((one) => trustDomains(one).size > 1).flatMap(narrowBundles),
   },
   {
+    rule: 'upstream-secret-blocks-ports',
+    risk: 'while this one name is not served, no port of the Envoy opens, not even those that do not need it',
+    fix: 'give this secret an initial_fetch_timeout such as 15s; keep 0s for the certificate and the roots of listeners',
+    find: (config) => blockingUpstreamSlots(config.contexts),
+  },
+  {
     rule: 'node-identity-missing',
     risk: 'Envoy refuses an SDS configuration without both, and does not start',
     fix: 'set node.id and node.cluster in the bootstrap',
@@ -47,6 +53,25 @@ export const nameRules: readonly Rule[] = [
 
 function nameOf(slot: ConfigNode): string {
   return slot.get('name')?.text() ?? '';
+}
+
+/** Envoy opens its first port only after every static cluster has its secrets or has timed out. */
+function blockingUpstreamSlots(contexts: readonly TlsContext[]): ConfigNode[] {
+  const slotsOf = (one: TlsContext) => [...one.certificates, ...one.bundles];
+  const uses = (one: TlsContext, name: string) => slotsOf(one).map(nameOf).includes(name);
+  const isNeededAnyway = (name: string) =>
+    servedWithAnyIdentity.includes(name) ||
+    contexts.some((one) => one.direction === 'downstream' && uses(one, name)) ||
+    contexts.every((one) => uses(one, name));
+  return contexts
+    .flatMap(slotsOf)
+    .filter((slot) => waitsForEver(slot) && !isNeededAnyway(nameOf(slot)));
+}
+
+const servedWithAnyIdentity = ['default', 'ROOTCA', 'ALL'];
+
+function waitsForEver(slot: ConfigNode): boolean {
+  return /^0(\.0+)?s$/.test(sourceOf(slot)?.config.get('initial_fetch_timeout')?.text() ?? '');
 }
 
 function narrowBundles(context: TlsContext): ConfigNode[] {

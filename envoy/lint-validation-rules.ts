@@ -65,7 +65,7 @@ export const validationRules: readonly Rule[] = [
   },
   {
     rule: 'client-certificate-optional',
-    risk: 'with a plain trusted_ca bundle, clients without any certificate are let in',
+    risk: 'clients without any certificate are let in: with a plain trusted_ca bundle, and with the SPIFFE validator in releases of Envoy that honour this field',
     fix: 'set require_client_certificate: true beside common_tls_context',
     find: (config) =>
       config.contexts

@@ -37,6 +37,7 @@ const faults: readonly (readonly [rule: string, ...lines: string[]])[] = [
     '- endpoint: { address: { socket_address: { address: 127.0.0.1, port_value: 8081 } } }',
   ],
   ['timeout-short', 'initial_fetch_timeout: 1s', 'sds_config: *sds'],
+  ['upstream-secret-blocks-ports', '- name: spiffe://example.org/payer'],
   ['validation-missing', 'common_tls_context:'],
 ];
 

@@ -37,6 +37,33 @@ const faults: readonly (readonly [name: string, from: string | RegExp, to: strin
   ['bundle-slot-names-svid', 'name: ALL', 'name: spiffe://example.org/orders'],
   ['certificate-slot-names-bundle', /name: spiffe:.*/, 'name: ROOTCA'],
   ['federation-needs-all', 'name: ALL', 'name: ROOTCA'],
+  [
+    'upstream-secret-blocks-ports',
+    '\n  listeners:',
+    `    - name: billing
+      connect_timeout: 1s
+      transport_socket:
+        name: envoy.transport_sockets.tls
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext
+          common_tls_context:
+            tls_certificate_sds_secret_configs:
+              - name: spiffe://example.org/payer
+                sds_config: &waiting
+                  initial_fetch_timeout: 0s
+                  api_config_source:
+                    api_type: GRPC
+                    set_node_on_first_message_only: true
+                    grpc_services:
+                      - envoy_grpc: { cluster_name: sigil_agent }
+            combined_validation_context:
+              default_validation_context:
+                match_typed_subject_alt_names:
+                  - { san_type: URI, matcher: { exact: 'spiffe://example.org/billing' } }
+              validation_context_sds_secret_config: { name: ROOTCA, sds_config: *waiting }
+
+  listeners:`,
+  ],
   ['node-identity-missing', ', cluster: orders', ''],
   [
     'google-grpc',
