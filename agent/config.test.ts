@@ -400,3 +400,12 @@ test('the environment is expanded only when asked for', () => {
   assert.equal(load(text).server.host, '$HOST_NAME');
   assert.equal(load(text, {}, { HOST_NAME: 'there' }).server.host, 'there');
 });
+
+test('rebootstrap_mode always is refused with a join token, and auto is not', () => {
+  const text = (mode: string) => minimal(`trust_bundle_path = "/a" rebootstrap_mode = "${mode}"`);
+  assert.throws(
+    () => load(text('always'), { join_token: 't' }),
+    /cannot be "always" with a join token/,
+  );
+  assert.equal(load(text('auto'), { join_token: 't' }).rebootstrap.mode, 'auto');
+});
