@@ -14,14 +14,16 @@ import type { X509Svid } from '../../common/spiffe/x509-svid.ts';
 import { losesAuthority, newlyTainted, sameBundle } from './bundle-changes.ts';
 import { EntryIndex } from './entry-index.ts';
 import { OlderRevisions } from './older-revisions.ts';
+import { identityOf, newEntryRecord, type EntryRecord, type SetRecord } from './records.ts';
 import {
-  identityOf,
-  newEntryRecord,
-  serve,
-  waitingForSvid,
-  type EntryRecord,
-  type SetRecord,
-} from './records.ts';
+  heldSvid,
+  isOutdated,
+  nextStanding,
+  noSvid,
+  reasonOf,
+  servedSvid,
+  type SvidEvent,
+} from './svid-standing.ts';
 import { Views, viewOf } from './views.ts';
 
 /** Throws the reason why `svid` must not be served: wrong ID, wrong key, expired, or not of the bundle. */
@@ -55,13 +57,6 @@ export interface EntryChanges {
   readonly removed: readonly string[];
 }
 
-/** What a request to sign is made for; what changes until its answer comes makes that answer outdated. */
-export interface MintOrder {
-  readonly entry: RegistrationEntry;
-  /** How many taints the cache had heard of. */
-  readonly taints: number;
-}
-
 /** What became of a new SVID: a refused one never replaces a good one. */
 type PutResult = 'served' | 'held' | 'refused' | 'gone';
 
@@ -86,7 +81,6 @@ export class Cache {
   #own: Bundle | undefined;
   #ready = false;
   #svids = 0;
-  #taints = 0;
   /** Entries without SVID that nobody watches; taken when there is room. */
   readonly #cold = new Set<EntryRecord>();
   readonly #held = new Set<EntryRecord>();
@@ -148,8 +142,6 @@ export class Cache {
     this.#views.touchAll();
     if (before !== undefined && losesAuthority(before, bundle)) this.#recheck(bundle);
     if (tainted.length > 0) this.#markTainted({ ...bundle, x509Authorities: tainted });
-    // Whoever tells of a taint signs anew, too.
-    if (tainted.length > 0) for (const record of [...this.#lapsed]) this.#forgetLapsed(record);
   }
 
   /** Takes the bundle of a foreign trust domain, or forgets it. */
@@ -174,44 +166,39 @@ export class Cache {
     this.#prefetch();
   }
 
-  /** To be given back with the X509-SVID that a request for this entry brings. */
-  order(entryId: string): MintOrder | undefined {
-    const entry = this.findEntry(entryId);
-    return entry && { entry, taints: this.#taints };
+  /** Hears that the SVID of an entry is due for renewal, or that a request for a new one is being sent. */
+  note(entryId: string, kind: 'due' | 'requested'): void {
+    const record = this.#entries.get(entryId);
+    if (record !== undefined) this.#apply(record, { kind });
   }
 
   /**
    * Offers a new SVID. A bundle with its CA must have been published before it is served. One that was signed for
    * the entry as it was before a change, or by an authority that was tainted meanwhile, is served and wanted anew.
    */
-  putSvid(entryId: string, svid: X509Svid, order?: MintOrder): PutResult {
+  putSvid(entryId: string, svid: X509Svid): PutResult {
     const record = this.#entries.get(entryId);
     if (record === undefined || this.#own === undefined) return 'gone';
     const fault = this.#faultOf(record, svid, this.#own);
     if (fault === undefined) {
-      this.#serve(record, svid);
-      if (order !== undefined && this.#isOutdated(record, svid, order)) {
-        record.stale = true;
-        this.#want(record);
-      }
+      this.#apply(record, { kind: 'verified', svid, isTainted: this.#isTainted(record, svid) });
+      if (isOutdated(record.standing)) this.#want(record);
       return 'served';
     }
     if (hasCode(fault, 'UNKNOWN_AUTHORITY')) {
-      record.held = svid;
-      this.#held.add(record);
-      this.#explain(record, 'its X509-SVID waits for the bundle of the authority that signed it');
+      this.#apply(record, { kind: 'authority_unknown', svid });
       return 'held';
     }
-    this.#explain(record, `the new X509-SVID is not usable: ${messageOf(fault)}`);
+    this.failMint(entryId, `the new X509-SVID is not usable: ${messageOf(fault)}`);
     return 'refused';
   }
 
   /** Serves what was held and now verifies. Call it after the new bundle was published. */
   promoteHeld(): string[] {
     const served: string[] = [];
-    for (const record of [...this.#held]) {
-      if (record.held === undefined) continue;
-      if (this.putSvid(record.entry.id, record.held) === 'served') served.push(record.entry.id);
+    for (const { entry, standing } of [...this.#held]) {
+      const svid = heldSvid(standing);
+      if (svid !== undefined && this.putSvid(entry.id, svid) === 'served') served.push(entry.id);
     }
     return served;
   }
@@ -219,18 +206,16 @@ export class Cache {
   /** Says why an entry has no SVID yet; a served one is not touched. */
   failMint(entryId: string, reason: string): void {
     const record = this.#entries.get(entryId);
-    if (record !== undefined) this.#explain(record, reason);
+    if (record !== undefined) this.#apply(record, { kind: 'request_failed', reason });
   }
 
   /** Withdraws the SVID when its time has passed: an expired one helps nobody, unless the clock was wrong. */
   dropExpired(entryId: string): boolean {
     const record = this.#entries.get(entryId);
-    const svid = record?.svid;
+    const svid = servedSvid(record?.standing);
     if (record === undefined || svid === undefined) return false;
     if (svid.notAfterMs > this.#options.now()) return false;
-    this.#withdraw(record, 'its X509-SVID has expired');
-    record.lapsed = svid;
-    this.#lapsed.add(record);
+    this.#apply(record, { kind: 'expired' });
     return true;
   }
 
@@ -244,14 +229,13 @@ export class Cache {
     const nowMs = this.#options.now();
     const restored: string[] = [];
     for (const record of [...this.#lapsed]) {
-      const { lapsed, stale } = record;
-      if (lapsed === undefined || this.#own === undefined || lapsed.notAfterMs <= nowMs) continue;
-      this.#forgetLapsed(record);
-      if (this.#faultOf(record, lapsed, this.#own) !== undefined) continue;
-      this.#serve(record, lapsed);
-      // What made it worth replacing still does.
-      record.stale = stale;
-      restored.push(record.entry.id);
+      const { standing } = record;
+      if (standing.kind !== 'lapsed' || this.#own === undefined) continue;
+      if (standing.svid.notAfterMs <= nowMs) continue;
+      if (this.#faultOf(record, standing.svid, this.#own) === undefined) {
+        this.#apply(record, { kind: 'clock_set_back' });
+        restored.push(record.entry.id);
+      } else this.#apply(record, { kind: 'withdrawn', reason: standing.reason });
     }
     return restored;
   }
@@ -290,18 +274,19 @@ export class Cache {
     const bundle = this.#own;
     if (!this.#ready || bundle === undefined) return undefined;
     const records = [...this.#entries.values()].filter((record) => record.stored);
-    return records.map(({ entry, svid }) => {
+    return records.map(({ entry, standing }) => {
       const federated = entry.federatesWith.flatMap((name) => {
         const known = this.#federated.get(name);
         return known === undefined ? [] : [[name, known] as const];
       });
-      return { entry, svid, bundle, federated: new Map(federated) };
+      return { entry, svid: servedSvid(standing), bundle, federated: new Map(federated) };
     });
   }
 
   /** The X509-SVIDs that somebody follows. */
   *usedSvids(): Generator<{ readonly entryId: string; readonly svid: X509Svid }> {
-    for (const { entry, svid, watchers } of this.#entries.values()) {
+    for (const { entry, standing, watchers } of this.#entries.values()) {
+      const svid = servedSvid(standing);
       if (svid !== undefined && watchers > 0) yield { entryId: entry.id, svid };
     }
   }
@@ -349,7 +334,7 @@ export class Cache {
   #used(record: EntryRecord): void {
     record.lastUsedMs = this.#options.now();
     this.#sortOut(record);
-    if (record.svid === undefined && record.held === undefined) this.#want(record);
+    if (lacksSvid(record)) this.#want(record);
   }
 
   #upsert(entry: RegistrationEntry): void {
@@ -367,27 +352,15 @@ export class Cache {
   #update(record: EntryRecord, entry: RegistrationEntry): void {
     const before = record.entry;
     record.entry = entry;
-    this.#unhold(record);
-    this.#forgetLapsed(record);
     if (!sameSelectors(before.selectors, entry.selectors) || before.storeSvid !== entry.storeSvid) {
       this.#delist(record);
       record.texts.clear();
       for (const selector of entry.selectors) record.texts.add(selectorText(selector));
       this.#enlist(record);
     }
-    if (record.svid !== undefined) this.#refresh(record, record.svid);
-    this.#views.touch(record);
-    if (record.svid !== undefined || record.watchers > 0) this.#want(record);
-  }
-
-  /** The entry changed: its SVID stays until the next one, unless it names another ID. */
-  #refresh(record: EntryRecord, svid: X509Svid): void {
-    record.stale = true;
-    if (svid.id === record.entry.spiffeId) {
-      record.identity = identityOf(record.entry, svid);
-    } else {
-      this.#withdraw(record, 'its SPIFFE ID changed; waiting for the new X509-SVID');
-    }
+    this.#apply(record, { kind: 'entry_changed', spiffeId: entry.spiffeId });
+    this.#show(record);
+    if (record.identity !== undefined || record.watchers > 0) this.#want(record);
   }
 
   #enlist(record: EntryRecord): void {
@@ -434,70 +407,54 @@ export class Cache {
     if (record === undefined) return;
     this.#delist(record);
     this.#entries.delete(entryId);
-    this.#unhold(record);
-    this.#forgetLapsed(record);
-    if (record.svid !== undefined) this.#svids--;
-  }
-
-  #serve(record: EntryRecord, svid: X509Svid): void {
-    if (record.svid === undefined) this.#svids++;
-    this.#unhold(record);
-    this.#forgetLapsed(record);
-    record.stale = false;
-    serve(record, svid);
-    this.#sortOut(record);
-    this.#views.touch(record);
-  }
-
-  #withdraw(record: EntryRecord, reason: string): void {
-    if (record.svid !== undefined) this.#svids--;
-    serve(record, undefined, reason);
-    this.#sortOut(record);
-    this.#views.touch(record);
-    if (record.watchers > 0) this.#want(record);
-  }
-
-  #unhold(record: EntryRecord): void {
-    record.held = undefined;
     this.#held.delete(record);
-  }
-
-  #forgetLapsed(record: EntryRecord): void {
-    record.lapsed = undefined;
     this.#lapsed.delete(record);
+    if (record.identity !== undefined) this.#svids--;
   }
 
-  #explain(record: EntryRecord, reason: string): void {
-    if (record.svid !== undefined || record.reason === reason) return;
-    record.reason = reason;
+  /** The only place that changes a standing; the count, the indexes and the views follow it. */
+  #apply(record: EntryRecord, event: SvidEvent): void {
+    const before = record.standing;
+    const after = nextStanding(before, event);
+    record.standing = after;
+    const [was, is] = [servedSvid(before), servedSvid(after)];
+    this.#svids += Number(is !== undefined) - Number(was !== undefined);
+    setMember(this.#held, record, heldSvid(after) !== undefined);
+    setMember(this.#lapsed, record, after.kind === 'lapsed');
+    this.#sortOut(record);
+    if (was !== is || reasonOf(before) !== reasonOf(after)) this.#show(record);
+    if (was !== undefined && is === undefined && record.watchers > 0) this.#want(record);
+  }
+
+  #show(record: EntryRecord): void {
+    const svid = servedSvid(record.standing);
+    record.identity = svid && identityOf(record.entry, svid);
     this.#views.touch(record);
   }
 
-  #isOutdated(record: EntryRecord, svid: X509Svid, { entry, taints }: MintOrder): boolean {
-    if (entry !== record.entry) return true;
-    if (taints === this.#taints || this.#own === undefined) return false;
-    const x509Authorities = this.#own.x509Authorities.filter(({ tainted }) => tainted);
+  #isTainted(record: EntryRecord, svid: X509Svid): boolean {
+    const x509Authorities = this.#own?.x509Authorities.filter(({ tainted }) => tainted) ?? [];
+    if (this.#own === undefined || x509Authorities.length === 0) return false;
     return this.#faultOf(record, svid, { ...this.#own, x509Authorities }) === undefined;
   }
 
   #recheck(bundle: Bundle): void {
     for (const record of this.#entries.values()) {
-      if (record.svid === undefined) continue;
-      const fault = this.#faultOf(record, record.svid, bundle);
+      const svid = servedSvid(record.standing);
+      const fault = svid && this.#faultOf(record, svid, bundle);
       if (fault === undefined) continue;
-      record.stale = true;
-      this.#withdraw(record, `its X509-SVID is no longer usable: ${messageOf(fault)}`);
+      const reason = `its X509-SVID is no longer usable: ${messageOf(fault)}`;
+      this.#apply(record, { kind: 'withdrawn', reason });
     }
   }
 
   #markTainted(tainted: Bundle): void {
-    this.#taints++;
     let count = 0;
     for (const record of this.#entries.values()) {
-      if (record.svid === undefined || this.#faultOf(record, record.svid, tainted) !== undefined) {
-        continue;
-      }
-      record.stale = true;
+      const svid = servedSvid(record.standing);
+      const signedServed = svid !== undefined && this.#faultOf(record, svid, tainted) === undefined;
+      this.#apply(record, { kind: 'authority_tainted', signedServed });
+      if (!signedServed) continue;
       this.#want(record);
       count++;
     }
@@ -519,13 +476,11 @@ export class Cache {
 
   #sortOut(record: EntryRecord): void {
     const cold =
-      record.svid === undefined &&
-      record.held === undefined &&
+      lacksSvid(record) &&
       record.watchers === 0 &&
       !record.entry.storeSvid &&
       !record.entry.disableX509SvidPrefetch;
-    if (cold) this.#cold.add(record);
-    else this.#cold.delete(record);
+    setMember(this.#cold, record, cold);
   }
 
   #prefetch(): void {
@@ -540,9 +495,18 @@ export class Cache {
     const excess = this.#svids - this.#options.maxSvids;
     if (excess <= 0) return;
     [...this.#entries.values()]
-      .filter((record) => record.svid !== undefined && record.watchers === 0)
+      .filter((record) => record.identity !== undefined && record.watchers === 0)
       .sort((a, b) => a.lastUsedMs - b.lastUsedMs)
       .slice(0, excess)
-      .forEach((record) => this.#withdraw(record, waitingForSvid));
+      .forEach((record) => this.#apply(record, { kind: 'withdrawn', reason: noSvid.reason }));
   }
+}
+
+function lacksSvid({ standing }: EntryRecord): boolean {
+  return servedSvid(standing) === undefined && heldSvid(standing) === undefined;
+}
+
+function setMember<T>(set: Set<T>, item: T, isMember: boolean): void {
+  if (isMember) set.add(item);
+  else set.delete(item);
 }

@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { X509Svid } from '../../common/spiffe/x509-svid.ts';
 import { entryOf } from '../../testkit/registration.ts';
 import { MintQueue, mintPriority } from './mint-queue.ts';
 import { newEntryRecord, type EntryRecord } from './records.ts';
+import { nextStanding } from './svid-standing.ts';
 
 const record = (fields: Partial<EntryRecord>) => ({ ...newEntryRecord(entryOf('e')), ...fields });
-const svid = { notBeforeMs: 0, notAfterMs: 1000 } as NonNullable<EntryRecord['svid']>;
+const svid = { notBeforeMs: 0, notAfterMs: 1000 } as X509Svid;
+const standing = { kind: 'served', svid } as const;
+const tainted = nextStanding(standing, { kind: 'authority_tainted', signedServed: true });
 
 const rows: readonly [
   what: string,
@@ -15,10 +19,10 @@ const rows: readonly [
 ][] = [
   ['somebody waits for it', { watchers: 1 }, 0, 0],
   ['nobody asked for it', {}, 0, 3],
-  ['less than a quarter of its life is left', { svid }, 751, 1],
-  ['a quarter of its life is left', { svid }, 750, 3],
-  ['it is in use and has time', { svid, watchers: 1 }, 500, 2],
-  ['its authority is tainted', { svid, stale: true }, 0, 1],
+  ['less than a quarter of its life is left', { standing }, 751, 1],
+  ['a quarter of its life is left', { standing }, 750, 3],
+  ['it is in use and has time', { standing, watchers: 1 }, 500, 2],
+  ['its authority is tainted', { standing: tainted }, 0, 1],
 ];
 for (const [what, fields, nowMs, expected] of rows) {
   test(`an entry has priority ${expected} when ${what}`, () => {

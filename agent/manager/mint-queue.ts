@@ -1,4 +1,5 @@
 import type { EntryRecord } from './records.ts';
+import { isOutdated, servedSvid } from './svid-standing.ts';
 
 /** Who goes first when the server is slow: 0 a waiting subscriber … 3 nobody in particular. */
 type MintPriority = 0 | 1 | 2 | 3;
@@ -7,10 +8,11 @@ const urgentShare = 0.25;
 
 /** Waiting subscriber, then near expiry or tainted, then active, then prefetch. */
 export function mintPriority(record: Readonly<EntryRecord>, nowMs: number): MintPriority {
-  const { svid } = record;
+  const svid = servedSvid(record.standing);
   if (svid === undefined) return record.watchers > 0 ? 0 : 3;
   const left = svid.notAfterMs - nowMs;
-  if (record.stale || left < (svid.notAfterMs - svid.notBeforeMs) * urgentShare) return 1;
+  if (isOutdated(record.standing) || left < (svid.notAfterMs - svid.notBeforeMs) * urgentShare)
+    return 1;
   return record.watchers > 0 ? 2 : 3;
 }
 

@@ -9,9 +9,10 @@ import type { Secret } from '../../common/secret/secret.ts';
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { X509Svid } from '../../common/spiffe/x509-svid.ts';
 import { Appointments } from './appointments.ts';
-import type { Cache, MintOrder } from './cache.ts';
+import type { Cache } from './cache.ts';
 import { MintQueue, mintPriority } from './mint-queue.ts';
 import { honoursTarget, rotationTime } from './rotation.ts';
+import { isOutdated, reasonOf, servedSvid } from './svid-standing.ts';
 
 /** A fresh key with the request that asks the server to certify it. */
 export interface PreparedKey {
@@ -75,8 +76,6 @@ export class Minter {
   readonly #alarm: Alarm;
   readonly #queue = new MintQueue();
   readonly #appointments: Appointments;
-  /** Their renewal came due, whatever the wall clock says now. */
-  readonly #due = new Set<string>();
   readonly #keys = new Map<string, PreparedKey>();
   readonly #retries = new Map<string, Backoff>();
   /** Entries that failed, as they were then; a changed entry is tried at once. */
@@ -107,7 +106,7 @@ export class Minter {
 
   /** Books the renewal of an SVID that the cache serves. */
   book(entryId: string): void {
-    const svid = this.#options.cache.findRecord(entryId)?.svid;
+    const svid = this.#served(entryId);
     if (svid === undefined) return;
     const { availabilityTargetMs: target } = this.#options;
     const lifetime = svid.notAfterMs - svid.notBeforeMs;
@@ -121,7 +120,6 @@ export class Minter {
     const nowMs = this.#options.clock.now();
     const soonestMs = nowMs + Math.min(shortestStayMs, (svid.notAfterMs - nowMs) / 2);
     const renewMs = Math.max(rotationTime(svid, target), soonestMs);
-    this.#due.delete(entryId);
     this.#appointments.add(entryId, svid, renewMs);
     this.#alarm.ring();
   }
@@ -162,7 +160,7 @@ export class Minter {
         this.#waiting.delete(entryId);
         if (this.#needsSvid(entryId)) this.#enqueue(entryId);
         else this.#forget(entryId);
-      } else if (cache.findRecord(entryId)?.svid === appointment.svid) {
+      } else if (this.#served(entryId) === appointment.svid) {
         if (appointment.kind === 'rotate') this.#renew(entryId);
         else expired = this.#expire(entryId) || expired;
       }
@@ -171,7 +169,7 @@ export class Minter {
   }
 
   #renew(entryId: string): void {
-    this.#due.add(entryId);
+    this.#options.cache.note(entryId, 'due');
     this.want(entryId);
   }
 
@@ -193,23 +191,22 @@ export class Minter {
     });
   }
 
+  #served(entryId: string): X509Svid | undefined {
+    return servedSvid(this.#options.cache.findRecord(entryId)?.standing);
+  }
+
   #needsSvid(entryId: string): boolean {
-    const record = this.#options.cache.findRecord(entryId);
-    if (record === undefined) {
-      this.#due.delete(entryId);
-      return false;
-    }
-    const { svid } = record;
-    if (svid === undefined || this.#due.has(entryId)) return true;
-    const due = rotationTime(svid, this.#options.availabilityTargetMs);
-    return record.stale || due <= this.#options.clock.now();
+    const { availabilityTargetMs, cache, clock } = this.#options;
+    const standing = cache.findRecord(entryId)?.standing;
+    if (standing?.kind !== 'served') return standing !== undefined;
+    return rotationTime(standing.svid, availabilityTargetMs) <= clock.now();
   }
 
   async #mintBatch(signal: AbortSignal): Promise<void> {
     const { cache, log, mint, onServerError } = this.#options;
     const announce = (entryId: string) => {
       const record = cache.findRecord(entryId);
-      log.info(record?.svid === undefined ? 'Creating X509-SVID' : 'Renewing X509-SVID', {
+      log.info(record?.identity === undefined ? 'Creating X509-SVID' : 'Renewing X509-SVID', {
         entry_id: entryId,
         spiffe_id: record?.entry.spiffeId,
       });
@@ -223,7 +220,7 @@ export class Minter {
     }
     for (const [entryId] of keys) announce(entryId);
     this.#countRenewals(keys.map(([entryId]) => entryId));
-    const orders = keys.map(([entryId]) => cache.order(entryId));
+    for (const [entryId] of keys) cache.note(entryId, 'requested');
     let outcomes;
     try {
       outcomes = await mint(
@@ -244,16 +241,16 @@ export class Minter {
     this.#batchSize = Math.min(this.#batchSize * 2, largestBatch);
     this.#rpcBackoff.reset();
     for (const [at, [entryId, key]] of keys.entries()) {
-      this.#settle(entryId, key, outcomes[at], orders[at]);
+      this.#settle(entryId, key, outcomes[at]);
     }
     cache.publish();
   }
 
   #countRenewals(entryIds: readonly string[]): void {
-    const records = entryIds.map((entryId) => this.#options.cache.findRecord(entryId));
-    const held = records.filter((record) => record?.svid !== undefined);
-    const outdated = held.filter((record) => record?.stale === true).length;
-    this.#options.onRenewing?.(held.length - outdated, outdated);
+    const standings = entryIds.flatMap((id) => this.#options.cache.findRecord(id)?.standing ?? []);
+    const served = standings.filter((standing) => servedSvid(standing) !== undefined);
+    const outdated = served.filter(isOutdated).length;
+    this.#options.onRenewing?.(served.length - outdated, outdated);
   }
 
   /** The whole request failed: smaller batches, later, with the same keys. */
@@ -269,12 +266,7 @@ export class Minter {
     return wait;
   }
 
-  #settle(
-    entryId: string,
-    key: PreparedKey,
-    outcome: MintOutcome | undefined,
-    order: MintOrder | undefined,
-  ): void {
+  #settle(entryId: string, key: PreparedKey, outcome: MintOutcome | undefined): void {
     const { cache, readSvid } = this.#options;
     if (outcome === undefined || 'error' in outcome) {
       this.#fail(entryId, outcome?.error ?? 'the server left it out of its answer');
@@ -288,10 +280,13 @@ export class Minter {
       this.#fail(entryId, messageOf(error));
       return;
     }
-    const result = cache.putSvid(entryId, svid, order);
+    const result = cache.putSvid(entryId, svid);
     if (result === 'served') this.#succeed(entryId);
     else if (result === 'held') this.#hold(entryId);
-    else if (result === 'refused') this.#fail(entryId, cache.findRecord(entryId)?.reason ?? '');
+    else if (result === 'refused') {
+      const standing = cache.findRecord(entryId)?.standing;
+      this.#fail(entryId, (standing && reasonOf(standing)) || 'the new X509-SVID is not usable');
+    }
   }
 
   #succeed(entryId: string): void {

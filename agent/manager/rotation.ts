@@ -7,6 +7,9 @@ interface Lifetime {
   readonly serialNumber: string;
 }
 
+/** A server that still signs with a tainted authority is asked for a better certificate this often. */
+export const taintedRetryMs = 600_000;
+
 const hourMs = 3_600_000;
 /** SPIRE 1.15: a target counts only when the server signs for at least this much longer. */
 const targetGraceMs = 12 * hourMs;

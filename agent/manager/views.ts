@@ -2,6 +2,7 @@ import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { IdentityView } from '../../common/spiffe/identity-view.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import type { EntryRecord, SetRecord, ViewRecord } from './records.ts';
+import { reasonOf } from './svid-standing.ts';
 
 /** The bundles that views are made with. */
 interface Bundles {
@@ -115,8 +116,8 @@ function tell(set: SetRecord, view: IdentityView): void {
   for (const listener of set.listeners) listener(view);
 }
 
-function pendingOf({ entry, reason }: EntryRecord) {
-  return { entryId: entry.id, spiffeId: entry.spiffeId, reason };
+function pendingOf({ entry, standing }: EntryRecord) {
+  return { entryId: entry.id, spiffeId: entry.spiffeId, reason: reasonOf(standing) };
 }
 
 function federatedOf(
