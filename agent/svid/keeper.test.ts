@@ -494,3 +494,16 @@ test('a node that slept until all stored roots had expired reads the configured 
   await until(() => awake.states.includes('active'));
   assert.equal(awake.loaded, 1);
 });
+
+test('rebootstrap_mode always refuses to start with a stored SVID that cannot be attested again', async (t) => {
+  const world = await createWorld();
+  const { stop } = start(t, world);
+  await until(() => world.states.includes('active'));
+  stop();
+  const restart = (mode: 'auto' | 'always') =>
+    start(t, world, { rebootstrap: { mode, delayMs: 0 } }).keeper.state.kind;
+  assert.throws(() => restart('always'), { code: 'CONFIG_INVALID' });
+  assert.equal(restart('auto'), 'active');
+  world.data = { ...world.data, reattestable: true };
+  assert.equal(restart('always'), 'active');
+});

@@ -2,39 +2,33 @@ import { formatDuration } from '../../common/config/duration.ts';
 import { Alarm } from '../../common/clock/alarm.ts';
 import { Backoff, type RandomUnit } from '../../common/clock/backoff.ts';
 import type { Clock } from '../../common/clock/clock.ts';
-import type { Logger } from '../../common/log/logger.ts';
 import type { Channel } from '../../common/rpc/contract.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
-import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import { parseCertificate } from '../../common/x509/certificate.ts';
 import { createCsr } from '../../common/x509/csr.ts';
 import type { Attestation } from '../attestor/attest.ts';
 import { requireOwnBundle } from '../manager/believed-bundle.ts';
-import { rotationTime } from '../manager/rotation.ts';
-import type { AgentData } from '../storage/agent-data.ts';
-import { findKeyOf, generateNextKey, type AgentKey, type AgentKeys } from './agent-keys.ts';
+import { rotationTime, taintedRetryMs } from '../manager/rotation.ts';
+import { generateNextKey, type AgentKey } from './agent-keys.ts';
+import { agentSvidOf, isExpired, isTainted, type AgentSvid } from './agent-svid.ts';
+import { isRefusal, isUnknownAuthority, withRemedy } from './denial.ts';
 import {
-  agentSvidOf,
-  isExpired,
-  isTainted,
-  publicKeyOfChain,
-  trustDomainOfChain,
-  type AgentSvid,
-} from './agent-svid.ts';
+  credentialOf,
+  denialOf,
+  nextIdentity,
+  type Credential,
+  type IdentityEvent,
+  type IdentityStanding,
+} from './identity-standing.ts';
 import {
-  isBanned,
-  isDenial,
-  isRefusal,
-  isUnknownAuthority,
-  isWithdrawn,
-  mustReattest,
-  whyWithdrawn,
-  withRemedy,
-} from './denial.ts';
-import { UnknownAuthorityWatch, type RebootstrapPolicy } from './rebootstrap.ts';
+  requireRebootstrap,
+  UnknownAuthorityWatch,
+  type RebootstrapPolicy,
+} from './rebootstrap.ts';
+import { StoredIdentity, type StoredIdentityOptions } from './stored-identity.ts';
 
 /**
- * Where the agent stands with its server.
+ * What the rest of the agent needs to know of its `IdentityStanding`.
  * - `attesting`: it has no usable SVID yet; `error` says why the last attempt failed.
  * - `active`: it has one. The server may be away; what is cached stays served.
  * - `withdrawn`: the server evicted or banned it and takes no new attestation: nothing is served.
@@ -44,13 +38,7 @@ export type AgentState =
   | { readonly kind: 'active'; readonly svid: AgentSvid }
   | { readonly kind: 'withdrawn'; readonly error: unknown };
 
-export interface KeeperOptions {
-  readonly trustDomain: TrustDomain;
-  readonly storage: {
-    readonly data: AgentData;
-    update(changes: Partial<AgentData>): void;
-  };
-  readonly keys: AgentKeys;
+export interface KeeperOptions extends StoredIdentityOptions {
   /** Proves the node to the server; `bundle` is undefined for insecure bootstrap. */
   readonly attest: (
     csrDer: Uint8Array,
@@ -68,7 +56,6 @@ export interface KeeperOptions {
   readonly rebootstrap: RebootstrapPolicy;
   readonly availabilityTargetMs?: number;
   readonly clock: Clock;
-  readonly log: Logger;
   /** Called when the agent becomes or stays active with a new SVID, with a bundle to start from. */
   readonly onActive: (bundle: Bundle) => void;
   readonly onState: (state: AgentState) => void;
@@ -96,22 +83,16 @@ export class AgentSvidKeeper {
   readonly #retry: Backoff;
   readonly #refused: Backoff;
   readonly #authorityWatch: UnknownAuthorityWatch;
-  #state: AgentState = { kind: 'attesting' };
-  #svid: AgentSvid | undefined;
-  /** When to renew it by the monotonic clock: a wall clock that is set back must not let it expire. */
-  #renewAtMs = 0;
+  readonly #stored: StoredIdentity;
+  #standing: IdentityStanding = { kind: 'none' };
   #bundle: Bundle | undefined;
   /** The last attempt ended for want of a bundle. */
   #lacksBundle = false;
-  /** Of the stored SVID. It is kept until a new SVID is stored, even if the present one could not be taken up. */
-  #storedKey: AgentKey | undefined;
-  /** Why the server no longer takes the SVID we have. */
-  #denial: unknown;
-  #handledTaint: AgentSvid | undefined;
-  /** What could not be written to the disk; without it a restart would use what the server forgot. */
-  #unstored: Partial<AgentData> | undefined;
 
+  /** Throws CONFIG_INVALID when the rebootstrap mode demands what the stored identity cannot do. */
   constructor(options: KeeperOptions) {
+    requireRebootstrap(options.rebootstrap, options.storage.data);
+    this.#stored = new StoredIdentity(options);
     this.#options = options;
     this.#alarm = new Alarm(options.clock);
     this.#retry = new Backoff(retryPolicy, options.random);
@@ -120,7 +101,7 @@ export class AgentSvidKeeper {
   }
 
   get state(): AgentState {
-    return this.#state;
+    return stateOf(this.#standing);
   }
 
   /** Hears how a call to the server failed, and acts when it was the agent's own SVID. */
@@ -129,28 +110,24 @@ export class AgentSvidKeeper {
     if (isUnknownAuthority(error)) {
       this.#authorityWatch.seen(clock.now(), this.#svid?.reattestable ?? true);
     }
-    if (!isDenial(error)) return;
-    if (isBanned(error)) this.#withdraw(error);
-    if (this.#denial !== undefined) return;
+    const wasAccepted = !this.#isDenied();
+    this.#apply({ kind: 'call_failed', error });
+    if (!wasAccepted || !this.#isDenied()) return;
     log.warn('The server no longer accepts the X509-SVID of the agent', { error });
-    this.#denial = error;
     this.#alarm.ring();
   }
 
   /** Hears of a new bundle: it is kept for the next start, and taint makes the SVID renew. */
   bundleChanged(bundle: Bundle): void {
     this.#bundle = bundle;
-    this.#store({ bundleDer: bundle.x509Authorities.map(({ der }) => der) });
+    this.#stored.saveBundle(bundle);
     this.#alarm.ring();
   }
 
   /** Hears that the server answered the agent as it should. */
   serverAnswered(): void {
     this.#authorityWatch.reset();
-    this.#denial = undefined;
-    if (this.#state.kind === 'withdrawn' && this.#svid !== undefined) {
-      this.#enter({ kind: 'active', svid: this.#svid });
-    }
+    this.#apply({ kind: 'call_succeeded' });
   }
 
   /** Runs until the signal is aborted. */
@@ -175,7 +152,7 @@ export class AgentSvidKeeper {
 
   /** Does what is due and answers how long to sleep. */
   async #step(signal: AbortSignal): Promise<number> {
-    if (this.#unstored !== undefined) this.#store({});
+    this.#stored.flush();
     this.#resume();
     try {
       if (this.#needsAttestation()) await this.#attest(signal);
@@ -191,9 +168,10 @@ export class AgentSvidKeeper {
 
   /** A wall clock that was ahead had ended the SVID, and was set right. */
   #resume(): void {
-    const { state, svid, bundle } = { state: this.#state, svid: this.#svid, bundle: this.#bundle };
-    if (state.kind !== 'attesting' || svid === undefined || bundle === undefined) return;
-    if (!this.#hasValidSvid() || this.#denial !== undefined) return;
+    const [standing, bundle] = [this.#standing, this.#bundle];
+    if (standing.kind !== 'lapsed' || bundle === undefined) return;
+    if (!this.#hasValidSvid() || this.#isDenied()) return;
+    const { svid } = standing.credential;
     this.#options.log.warn('The X509-SVID of the agent is valid again by the wall clock', {
       spiffe_id: svid.id,
     });
@@ -202,7 +180,15 @@ export class AgentSvidKeeper {
 
   #needsAttestation(): boolean {
     const now = this.#options.clock.now();
-    return !this.#hasValidSvid() || this.#denial !== undefined || this.#authorityWatch.isDue(now);
+    return !this.#hasValidSvid() || this.#isDenied() || this.#authorityWatch.isDue(now);
+  }
+
+  get #svid(): AgentSvid | undefined {
+    return credentialOf(this.#standing)?.svid;
+  }
+
+  #isDenied(): boolean {
+    return denialOf(this.#standing) !== undefined;
   }
 
   #hasValidSvid(): boolean {
@@ -215,15 +201,18 @@ export class AgentSvidKeeper {
 
   #isTainted(): boolean {
     const { clock } = this.#options;
-    if (this.#svid === undefined || this.#bundle === undefined) return false;
-    return this.#handledTaint !== this.#svid && isTainted(this.#svid, this.#bundle, clock.now());
+    const credential = credentialOf(this.#standing);
+    if (credential === undefined || this.#bundle === undefined) return false;
+    if (clock.monotonic() < credential.ignoresTaintUntilMs) return false;
+    return isTainted(credential.svid, this.#bundle, clock.now());
   }
 
   #untilRotation(): number {
-    if (this.#svid === undefined) return 0;
+    const credential = credentialOf(this.#standing);
+    if (credential === undefined) return 0;
     const { availabilityTargetMs, clock } = this.#options;
-    const left = rotationTime(this.#svid, availabilityTargetMs) - clock.now();
-    const steadyLeft = this.#renewAtMs - clock.monotonic();
+    const left = rotationTime(credential.svid, availabilityTargetMs) - clock.now();
+    const steadyLeft = credential.renewAtMs - clock.monotonic();
     return Math.max(Math.min(left, steadyLeft, longestSleepMs), 0);
   }
 
@@ -231,18 +220,14 @@ export class AgentSvidKeeper {
     const { log } = this.#options;
     const error = this.#withRemedy(failure);
     if (isUnknownAuthority(error)) this.serverFailed(error);
-    else if (mustReattest(error) && this.#denial === undefined) this.#denial = error;
+    this.#apply({ kind: 'attempt_failed', error, isExpired: !this.#hasValidSvid() });
     const refused = isRefusal(error) && this.#needsAttestation();
-    if (isBanned(error) || (refused && isWithdrawn(this.#denial))) this.#withdraw(error);
     const backoffMs = refused ? this.#refused.next() : this.#retry.next();
     const retryMs = this.#lacksBundle ? Math.min(backoffMs, bundleRetryMs) : backoffMs;
     log.error(
       this.#needsAttestation() ? 'Failed to attest' : 'Failed to rotate the X509-SVID of the agent',
       { error, retry_interval: formatDuration(Math.round(retryMs)) },
     );
-    if (!this.#hasValidSvid() && this.#state.kind !== 'withdrawn') {
-      this.#enter({ kind: 'attesting', error });
-    }
     return retryMs;
   }
 
@@ -256,35 +241,18 @@ export class AgentSvidKeeper {
 
   /** Takes up what an earlier run left, when it is still good. */
   #restore(): void {
-    const { clock, keys, log, storage, trustDomain } = this.#options;
-    const { svidDer, bundleDer, reattestable } = storage.data;
-    const owner = trustDomainOfChain(svidDer);
-    if (owner !== undefined && owner !== trustDomain) {
-      this.#storedKey = findKeyOf(keys, publicKeyOfChain(svidDer));
-      log.warn(
-        'The data directory is of another trust domain; its bundle and X509-SVID are not used',
-        {
-          trust_domain_id: owner,
-        },
-      );
+    const { clock, log } = this.#options;
+    const restored = this.#stored.restore();
+    if (restored.kind !== 'nothing') this.#bundle = restored.bundle;
+    if (restored.kind !== 'identity') return;
+    const { bundle, svid } = restored;
+    if (isExpired(svid, clock.now())) {
+      log.warn('The stored X509-SVID has expired; attesting again', { spiffe_id: svid.id });
+      this.#apply({ kind: 'restored_expired', credential: this.#credential(svid, bundle) });
       return;
     }
-    if (bundleDer.length > 0) this.#bundle = storedBundle(trustDomain, bundleDer);
-    if (svidDer.length === 0 || this.#bundle === undefined) return;
     try {
-      const key = findKeyOf(keys, publicKeyOfChain(svidDer));
-      this.#storedKey = key;
-      if (key === undefined) {
-        log.warn('Private key of the stored X509-SVID not found; attesting again');
-        return;
-      }
-      const svid = agentSvidOf(svidDer, key, trustDomain, reattestable);
-      if (isExpired(svid, clock.now())) {
-        log.warn('The stored X509-SVID has expired; attesting again', { spiffe_id: svid.id });
-        this.#svid = svid;
-        return;
-      }
-      this.#activate(svid, this.#bundle);
+      this.#activate(svid, bundle);
       log.info('Using the stored X509-SVID of the agent', describe(svid));
     } catch (error) {
       log.warn('The stored X509-SVID is not usable; attesting again', { error });
@@ -322,8 +290,6 @@ export class AgentSvidKeeper {
     if (this.#svid !== undefined) {
       log.info('Rotated the X509-SVID of the agent', describe(this.#svid));
     }
-    // One replacement per taint: a server that still signs with the authority decides for itself.
-    if (this.#isTainted()) this.#handledTaint = this.#svid;
   }
 
   /**
@@ -334,7 +300,7 @@ export class AgentSvidKeeper {
     const { keys, log } = this.#options;
     const svid = this.#svid;
     try {
-      return await generateNextKey(keys, svid?.key ?? this.#storedKey);
+      return await generateNextKey(keys, svid?.key ?? this.#stored.key);
     } catch (error) {
       if (svid === undefined || !this.#isEnding(svid)) throw error;
       log.error('No new key could be made; the X509-SVID of the agent keeps its key', { error });
@@ -347,54 +313,54 @@ export class AgentSvidKeeper {
   }
 
   #accept(svid: AgentSvid, bundle: Bundle): void {
-    this.#denial = undefined;
     this.#authorityWatch.reset();
-    this.#store({
-      svidDer: svid.chainDer,
-      bundleDer: bundle.x509Authorities.map(({ der }) => der),
-      reattestable: svid.reattestable,
-      bootstrap: { use: 2, startTime: '0001-01-01T00:00:00Z', attempts: 0 },
-    });
+    this.#stored.save(svid, bundle);
     this.#activate(svid, bundle);
   }
 
   /** The new connection is there before the old one goes; calls under way end on the old one. */
   #activate(svid: AgentSvid, bundle: Bundle): void {
-    const { availabilityTargetMs, client, clock, dial, onActive } = this.#options;
-    this.#svid = svid;
-    const left = rotationTime(svid, availabilityTargetMs) - clock.now();
-    this.#renewAtMs = clock.monotonic() + left;
+    const { client, dial, onActive } = this.#options;
+    const credential = this.#credential(svid, bundle);
     this.#bundle = bundle;
     client.use(dial(svid, () => this.#bundle ?? bundle));
-    this.#enter({ kind: 'active', svid });
+    this.#apply({ kind: 'obtained', credential });
     onActive(bundle);
   }
 
-  #withdraw(error: unknown): void {
-    if (this.#state.kind === 'withdrawn') return;
-    const reason = whyWithdrawn(this.#denial, error);
-    this.#options.log.error('The server refuses this agent; no identity is served', {
-      error: reason,
-    });
-    this.#enter({ kind: 'withdrawn', error: reason });
+  #credential(svid: AgentSvid, bundle: Bundle): Credential {
+    const { availabilityTargetMs, clock } = this.#options;
+    const [nowMs, steadyMs] = [clock.now(), clock.monotonic()];
+    return {
+      svid,
+      renewAtMs: steadyMs + rotationTime(svid, availabilityTargetMs) - nowMs,
+      ignoresTaintUntilMs: isTainted(svid, bundle, nowMs) ? steadyMs + taintedRetryMs : 0,
+    };
   }
 
-  #enter(state: AgentState): void {
-    this.#state = state;
-    this.#options.onState(state);
-  }
-
-  /** A full disk must not stop the agent: what could not be stored is tried again at each step. */
-  #store(changes: Partial<AgentData>): void {
-    const all = { ...this.#unstored, ...changes };
-    try {
-      this.#options.storage.update(all);
-      this.#unstored = undefined;
-    } catch (error) {
-      this.#unstored = all;
-      this.#options.log.error('Failed to store agent data', { error });
+  /** The only place that changes the standing. */
+  #apply(event: IdentityEvent): void {
+    const { log, onState } = this.#options;
+    const before = this.state;
+    this.#standing = nextIdentity(this.#standing, event);
+    const { state } = this;
+    if (state.kind === before.kind && detailOf(state) === detailOf(before)) return;
+    if (state.kind === 'withdrawn') {
+      log.error('The server refuses this agent; no identity is served', { error: state.error });
     }
+    onState(state);
   }
+}
+
+function stateOf(standing: IdentityStanding): AgentState {
+  if (standing.kind === 'active' || standing.kind === 'denied') {
+    return { kind: 'active', svid: standing.credential.svid };
+  }
+  return { kind: standing.kind === 'withdrawn' ? 'withdrawn' : 'attesting', error: standing.error };
+}
+
+function detailOf(state: AgentState): unknown {
+  return state.kind === 'active' ? state.svid : state.error;
 }
 
 function csrOf(key: AgentKey): Uint8Array {
@@ -404,16 +370,6 @@ function csrOf(key: AgentKey): Uint8Array {
 
 function describe(svid: AgentSvid) {
   return { spiffe_id: svid.id, expires_at: new Date(svid.notAfterMs).toISOString() };
-}
-
-function storedBundle(trustDomain: TrustDomain, ders: readonly Uint8Array[]): Bundle {
-  return {
-    trustDomain,
-    x509Authorities: ders.map((der) => ({ der, tainted: false })),
-    jwtAuthorities: [],
-    refreshHintSeconds: 0,
-    sequenceNumber: 0,
-  };
 }
 
 /** False when every authority has expired, as on a node that slept for longer than the CA lives. */

@@ -1,0 +1,103 @@
+import type { AgentSvid } from './agent-svid.ts';
+import {
+  isBanned,
+  isDenial,
+  isRefusal,
+  isWithdrawn,
+  mustReattest,
+  whyWithdrawn,
+} from './denial.ts';
+
+/**
+ * Where the agent's own identity stands. Only `nextIdentity` makes a new one. `error` says why the last attempt failed,
+ * and `denial` why the server stopped accepting the SVID.
+ */
+export type IdentityStanding =
+  | { readonly kind: 'none'; readonly error?: unknown }
+  | { readonly kind: 'active'; readonly credential: Credential }
+  /** The server wants a new attestation. Workloads are served meanwhile. */
+  | { readonly kind: 'denied'; readonly credential: Credential; readonly denial: unknown }
+  /** Expired by the wall clock, and kept in case the clock is set back. */
+  | {
+      readonly kind: 'lapsed';
+      readonly credential: Credential;
+      readonly denial?: unknown;
+      readonly error?: unknown;
+    }
+  /** The server banned the agent, or evicted it and refuses a new attestation. Nothing is served. */
+  | {
+      readonly kind: 'withdrawn';
+      readonly credential: Credential | undefined;
+      readonly error: unknown;
+    };
+
+/** An SVID with its renewal. */
+export interface Credential {
+  readonly svid: AgentSvid;
+  /** By the monotonic clock: a wall clock that is set back must not let the SVID expire. */
+  readonly renewAtMs: number;
+  /** By the monotonic clock: a taint causes no renewal before this. */
+  readonly ignoresTaintUntilMs: number;
+}
+
+export type IdentityEvent =
+  /** A valid SVID came from the server or the disk, or a lapsed one is valid again. */
+  | { readonly kind: 'obtained' | 'restored_expired'; readonly credential: Credential }
+  | { readonly kind: 'call_succeeded' }
+  | { readonly kind: 'call_failed'; readonly error: unknown }
+  /** An attestation or a renewal failed. */
+  | { readonly kind: 'attempt_failed'; readonly error: unknown; readonly isExpired: boolean };
+
+/** Every transition of the agent's identity. Pure; returns `standing` itself when nothing changes. */
+export function nextIdentity(standing: IdentityStanding, event: IdentityEvent): IdentityStanding {
+  const credential = credentialOf(standing);
+  const denial = denialOf(standing);
+  switch (event.kind) {
+    case 'obtained':
+      return { kind: 'active', credential: event.credential };
+    case 'restored_expired':
+      return { kind: 'lapsed', credential: event.credential };
+    case 'call_succeeded':
+      if (credential === undefined || denial === undefined) return standing;
+      return standing.kind === 'lapsed'
+        ? { ...standing, denial: undefined }
+        : { kind: 'active', credential };
+    case 'call_failed': {
+      const { error } = event;
+      if (isBanned(error)) return withdrawn(standing, error);
+      if (!isDenial(error) || denial !== undefined || credential === undefined) return standing;
+      return standing.kind === 'lapsed'
+        ? { ...standing, denial: error }
+        : { kind: 'denied', credential, denial: error };
+    }
+    case 'attempt_failed': {
+      const { error } = event;
+      const known = denial ?? (mustReattest(error) ? error : undefined);
+      const isFinal = isBanned(error) || (isRefusal(error) && isWithdrawn(known));
+      if (isFinal || standing.kind === 'withdrawn') return withdrawn(standing, error);
+      if (credential === undefined) return { kind: 'none', error };
+      if (event.isExpired) return { kind: 'lapsed', credential, denial: known, error };
+      return nextIdentity(standing, { kind: 'call_failed', error });
+    }
+  }
+}
+
+/** The newest SVID of the agent, usable or not. */
+export function credentialOf(standing: IdentityStanding): Credential | undefined {
+  return standing.kind === 'none' ? undefined : standing.credential;
+}
+
+/** Why the server does not accept the agent; undefined when it has not said so. */
+export function denialOf(standing: IdentityStanding): unknown {
+  if (standing.kind === 'withdrawn') return standing.error;
+  return standing.kind === 'denied' || standing.kind === 'lapsed' ? standing.denial : undefined;
+}
+
+function withdrawn(standing: IdentityStanding, error: unknown): IdentityStanding {
+  if (standing.kind === 'withdrawn') return standing;
+  return {
+    kind: 'withdrawn',
+    credential: credentialOf(standing),
+    error: whyWithdrawn(denialOf(standing), error),
+  };
+}
