@@ -3,6 +3,7 @@ import { systemClock } from '../clock/clock.ts';
 import { defineCommand, exitCodes, type CliIo, type Command } from './command.ts';
 import type { Flags, FlagValues } from './flags.ts';
 import { outputFlag } from './output.ts';
+import { checkPod } from './pod-check.ts';
 
 /** What can be checked, once the configuration was. */
 interface Checkable {
@@ -23,12 +24,13 @@ export function createK8sCheck<F extends Flags>(
     flags: { ...flags, output: outputFlag() },
     async run(given, io) {
       const plugins = await load(given, io);
-      const findings = await plugins.check({
+      const host = {
         env: io.env,
         procPath: io.env['HOST_PROC'] ?? '/proc',
         clock: io.clock ?? systemClock,
         signal: io.signal ?? new AbortController().signal,
-      });
+      };
+      const findings = [...(await plugins.check(host)), ...(await checkPod(host))];
       const { output } = given as { output: 'json' | 'pretty' };
       io.stdout.write(output === 'json' ? `${JSON.stringify({ findings })}\n` : textOf(findings));
       const isMissing = findings.some(({ outcome }) => outcome === 'missing');

@@ -45,7 +45,7 @@ export function loadNativePeerCalls(load: () => unknown = requireKoffi): NativeP
     throw new SpiffeError(
       'FAILED_PRECONDITION',
       'callers cannot be identified: the native module koffi cannot be loaded on this machine ' +
-        '(it is built for Linux with glibc or musl, x64 and arm64)',
+        '(it is built for Linux with glibc or musl, x64 and arm64); install without --omit=optional',
       { cause },
     );
   }

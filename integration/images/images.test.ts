@@ -21,6 +21,22 @@ for (const program of ['server', 'agent'] as const) {
     assert.ok(Number(roots) > 100, `${roots} CA certificates`);
   });
 
+  test(`an image of the ${program} without its native code says so at the start and in k8s check`, async () => {
+    const sample = `-config /opt/sigil/docs/configuration/${program}_minimal.conf`;
+    const inPod = ['run', '--rm', '--network=none', '--env=KUBERNETES_SERVICE_HOST=127.0.0.1'];
+    const hidden = '--tmpfs=/opt/sigil/node_modules/@koromix';
+    const run = (command: string, ...flags: readonly string[]) => {
+      const script = `timeout 60 sigil-${program} ${command} ${sample} 2>&1; echo "exit $?"`;
+      return docker([...inPod, ...flags, '--entrypoint=sh', image, '-c', script]);
+    };
+    assert.match(await run('run', hidden), /koffi cannot be loaded.*--omit=optional[^]*exit 1\b/);
+    assert.match(
+      await run('k8s check', hidden),
+      /missing +the native code[^]*load-images[^]*exit 1\b/,
+    );
+    assert.match(await run('k8s check'), /ok +the native code[^]*exit 0/);
+  });
+
   test(`the image of the ${program} holds nothing of the build`, async () => {
     const packages = await inImage('ls /opt/sigil/node_modules');
     assert.match(packages, /^koffi$/m);

@@ -236,6 +236,17 @@ suite('Sigil on a cluster as kubeadm leaves it', { skip, timeout: 1_200_000 }, (
     return /`(kubectl [^`]+)`/.exec(row?.[1] ?? '')?.[1] ?? '';
   }
 
+  test('k8s check of both programs misses the quota while their pods still run, and tells the command that brings it', async () => {
+    for (const program of ['server', 'agent'] as const) {
+      const check = () =>
+        sigil[program]('k8s', 'check', '-config', `/etc/sigil/${program}.conf`, '-expandEnv');
+      await sigil.kubectl('-n', 'sigil', 'delete', 'resourcequota', 'sigil-critical-pods');
+      const [, fix] = /warning +a ResourceQuota .*\n.*\n +fix: (.+)/.exec(await check()) ?? [];
+      await sigil.follow(fix ?? assert.fail('no warning'));
+      assert.match(await check(), /ok +a ResourceQuota/);
+    }
+  });
+
   test('without the quota no agent is made, and the page tells the command that mends it', async () => {
     const agents = ['-n', 'sigil', 'delete', 'pod', '-l', 'app.kubernetes.io/name=sigil-agent'];
     await sigil.kubectl('-n', 'sigil', 'delete', 'resourcequota', 'sigil-critical-pods');

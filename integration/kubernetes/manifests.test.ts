@@ -44,16 +44,16 @@ suite('the manifests on a real API server', { skip: reasonToSkip(), timeout: 1_2
     });
   }
 
-  test('nobody is given more than it needs: no wildcard, no list, no watch, no write but of tokens and one map', async () => {
+  test('nobody is given more than it needs: no wildcard, no watch, no write but of tokens and one map', async () => {
     const text = await cluster.kubectl('kustomize', `${manifests}base`);
     const rights = [
       ...text.matchAll(/resources:\n((?: +- .+\n)+)(?: +resourceNames:\n(?: +- .+\n)+)?/g),
     ];
-    assert.equal(rights.length, 5);
+    assert.equal(rights.length, 6);
     const verbs = [...text.matchAll(/verbs:\n((?: +- .+\n)+)/g)].flatMap(([, list = '']) =>
       list.trim().split(/\s*- /).filter(Boolean),
     );
-    assert.deepEqual([...new Set(verbs)].sort(), ['create', 'get', 'patch']);
+    assert.deepEqual([...new Set(verbs)].sort(), ['create', 'get', 'list', 'patch']);
     assert.ok(!text.includes("'*'"));
   });
 

@@ -10,3 +10,22 @@ spec:
       - scopeName: PriorityClass
         operator: In
         values: [system-node-critical, system-cluster-critical]
+---
+# Lets `k8s check` see whether the quota is there.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: sigil-quota
+rules:
+  - apiGroups: ['']
+    resources: [resourcequotas]
+    verbs: [list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: sigil-quota
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: sigil-quota }
+subjects:
+  - { kind: ServiceAccount, name: sigil-agent, namespace: sigil }
+  - { kind: ServiceAccount, name: sigil-server, namespace: sigil }

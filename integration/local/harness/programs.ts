@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
 import { connect } from 'node:net';
+import { slowness } from './pace.ts';
 import { childEnvironment, projectRoot } from './project.ts';
 
 /** How the two programs are run: from the sources, from a package, or the real SPIRE. */
@@ -37,7 +38,7 @@ export interface CliResult {
 /** Runs a command to its end; a failure is a result, not an error. */
 export function runCli(command: readonly string[], deadlineMs = 30_000): Promise<CliResult> {
   const [program = '', ...args] = command;
-  const limits = { timeout: deadlineMs, maxBuffer: 16 * 1024 * 1024 };
+  const limits = { timeout: Math.round(deadlineMs * slowness()), maxBuffer: 16 * 1024 * 1024 };
   const options = { cwd: projectRoot, env: childEnvironment(), ...limits };
   return new Promise((resolve) => {
     const running = execFile(program, args, options, (error, stdout, stderr) => {
