@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { parseDuration } from '../common/config/duration.ts';
-import { messageOf } from '../common/errors/spiffe-error.ts';
+import { durationSchema } from '../common/config/schema.ts';
 
 /** How a validation context carries its roots: per trust domain, or as one plain list. */
 export type Flavour = 'spiffe' | 'rootca';
@@ -162,14 +161,5 @@ function duration(fallback: string) {
 }
 
 function durationMs() {
-  return z.string().transform((text, context) => {
-    try {
-      const ms = parseDuration(text);
-      if (ms >= 0) return ms;
-      context.addIssue({ code: 'custom', message: 'must not be negative' });
-    } catch (error) {
-      context.addIssue({ code: 'custom', message: messageOf(error) });
-    }
-    return z.NEVER;
-  });
+  return durationSchema().refine((ms) => ms >= 0, 'must not be negative');
 }

@@ -6,7 +6,7 @@ import { bareHost } from '../text/host-port.ts';
 
 /** A Go duration such as `1h30m`, of any length unless told otherwise; milliseconds after parsing. */
 export function durationSchema(leastMs = -Infinity) {
-  return z.string().transform((text, context) => {
+  const schema = z.string().transform((text, context) => {
     try {
       const ms = parseDuration(text);
       if (ms >= leastMs) return ms;
@@ -19,6 +19,21 @@ export function durationSchema(leastMs = -Infinity) {
     }
     return z.NEVER;
   });
+  return writtenAs(schema, formatDuration);
+}
+
+/** Records how the value that a schema makes of a text is written again, for `config show`. */
+export function writtenAs<Schema extends z.ZodPipe>(
+  schema: Schema,
+  write: (value: z.output<Schema>) => string,
+): Schema {
+  writers.set(schema.out, write as Writer);
+  return schema;
+}
+
+/** What `writtenAs` recorded, also after the schema got further rules. */
+export function findWriter(schema: object): Writer | undefined {
+  return schema instanceof z.ZodPipe ? writers.get(schema.out) : undefined;
 }
 
 /** A host name or address; IPv6 may be in brackets. */
@@ -55,4 +70,7 @@ function isSet(value: unknown): boolean {
   return !Array.isArray(value) || value.length > 0;
 }
 
+type Writer = (value: unknown) => string;
+
+const writers = new WeakMap<object, Writer>();
 const rawBlocks = new WeakSet();

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { hostSchema, portSchema, rawBlock, refused } from '../config/schema.ts';
-import { bareHost } from '../text/host-port.ts';
+import { hostSchema, portSchema, rawBlock, refused, writtenAs } from '../config/schema.ts';
+import { bareHost, hostAndPort } from '../text/host-port.ts';
 
 /** What every program takes from SPIRE's `telemetry` block. */
 export type TelemetryConfig = z.output<ReturnType<typeof telemetrySchema>>;
@@ -29,16 +29,18 @@ export function telemetrySchema(defaultPrefix: string) {
 }
 
 /** `host:port`; an IPv6 address in brackets. */
+const addressSchema = z.string().transform((text, context) => {
+  const [, host = '', digits = ''] = /^(.*):(\d{1,5})$/.exec(text) ?? [];
+  const port = Number(digits);
+  if (host !== '' && port > 0 && port < 65_536) {
+    return { host: bareHost(host), port };
+  }
+  context.addIssue({ code: 'custom', message: 'must be a host and a port, "localhost:8125"' });
+  return z.NEVER;
+});
+
 const statsdSchema = z.strictObject({
-  address: z.string().transform((text, context) => {
-    const [, host = '', digits = ''] = /^(.*):(\d{1,5})$/.exec(text) ?? [];
-    const port = Number(digits);
-    if (host !== '' && port > 0 && port < 65_536) {
-      return { host: bareHost(host), port };
-    }
-    context.addIssue({ code: 'custom', message: 'must be a host and a port, "localhost:8125"' });
-    return z.NEVER;
-  }),
+  address: writtenAs(addressSchema, ({ host, port }) => hostAndPort(host, port)),
 });
 
 const prometheusSchema = z.strictObject({

@@ -30,7 +30,7 @@ export function placesOf({ trustDomain, socketPath, plugins }: PlacesConfig): Pl
   if (datastore.database_type === 'postgres') {
     throw new SpiffeError(
       'FAILED_PRECONDITION',
-      'the datastore is PostgreSQL: use pg_dump and pg_restore for it, see docs/operating-the-server.md',
+      'the datastore is PostgreSQL: use pg_dump and pg_restore for it, see docs/backup.md',
     );
   }
   const databasePath = databasePathOf(datastore.connection_string ?? ':memory:');
@@ -48,7 +48,8 @@ export function placesOf({ trustDomain, socketPath, plugins }: PlacesConfig): Pl
   };
 }
 
-function settingsOf(plugins: readonly PluginBlock[], type: string) {
+/** Where the enabled plugin of a type keeps its data. */
+export function settingsOf(plugins: readonly PluginBlock[], type: string) {
   const block = plugins.find((plugin) => plugin.type === type && plugin.enabled);
   return block === undefined ? {} : decode(dataOf(block), settingsSchema);
 }

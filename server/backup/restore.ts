@@ -119,7 +119,7 @@ function prepare(
  * ahead of ours would make a token look newer than it is, and a token that was used since the backup would be good
  * again: so long after the restore a token counts as one of before. A clock that is evidently wrong is no measure.
  */
-const clockSkewMs = 60_000;
+export const clockSkewMs = 60_000;
 
 function checkClock({ created_at }: Manifest, clock: Clock): void {
   const now = clock.now();

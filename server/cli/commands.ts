@@ -16,14 +16,24 @@ export async function loadCommands(
       import('./run.ts'),
       import('./client-commands.ts'),
       import('./backup.ts'),
+      import('./config-show.ts'),
+      import('./finish-restore.ts'),
       import('./k8s-check.ts'),
       import('./validate.ts'),
     ]);
-  const [{ backupCommand, restoreCommand }, { k8sCheck }, { validate }] = own;
+  const [
+    { backupCommand, restoreCommand },
+    { configShow },
+    { finishRestoreCommand },
+    { k8sCheck },
+    { validate },
+  ] = own;
   const commands: Command[] = [
     ...clientCommands,
     backupCommand(host.version),
     createRunCommand(host),
+    configShow,
+    finishRestoreCommand,
     k8sCheck,
     restoreCommand,
     validate,

@@ -32,7 +32,8 @@ export function loadConfig(
   return checkConfig(flags.config, read, preparePlugins);
 }
 
-function optionsOf(
+/** The file that the flags name, and the keys that they set. */
+export function optionsOf(
   flags: FlagValues<typeof configFlags>,
   io: CliIo,
 ): Parameters<typeof readServerConfig>[0] {
