@@ -1,7 +1,7 @@
-import { readFileSync } from 'node:fs';
 import { errnoText } from '../common/errors/errno-text.ts';
 import { parseDuration } from '../common/config/duration.ts';
 import { messageOf } from '../common/errors/spiffe-error.ts';
+import { readSavedFile } from '../common/files/saved-file.ts';
 import { Secret } from '../common/secret/secret.ts';
 import type { TrustBundleFormat, TrustBundleSource } from './attestor/trust-bundle-source.ts';
 import { socketPathOf, unixPathOf } from '../common/text/unix-address.ts';
@@ -127,7 +127,7 @@ function resolveJoinToken(agent: AgentBlock, check: Check): Secret<string> | und
   if (!path) return token ? new Secret(tokenIn(token)) : undefined;
   check(!token, 'join_token_file', 'only one of join_token and join_token_file can be specified');
   try {
-    const written = tokenIn(readFileSync(path, 'utf8'));
+    const written = tokenIn(readSavedFile(path).toString());
     check(written !== '', 'join_token_file', `file ${JSON.stringify(path)} is empty`);
     return new Secret(written);
   } catch (error) {

@@ -4,6 +4,7 @@ import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { sendHttps } from '../../common/http/https-request.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
+import { normalizeSaved } from '../../common/text/utf8-text.ts';
 import { parseCertificate } from '../../common/x509/certificate.ts';
 import { parseBundleDocument } from '../../common/x509/bundle-document.ts';
 import { certificatesFromPem } from '../../common/x509/pem.ts';
@@ -130,7 +131,7 @@ function fromDocument(text: string, trustDomain: TrustDomain): Bundle {
 async function read(path: string): Promise<string> {
   let text: string;
   try {
-    text = await readFile(path, 'utf8');
+    text = normalizeSaved(await readFile(path)).toString();
   } catch (cause) {
     const isMissing = (cause as NodeJS.ErrnoException).code === 'ENOENT';
     const rule = isMissing ? ': it is not there yet' : '';

@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { readSavedFile } from '../../common/files/saved-file.ts';
 import { Secret } from '../../common/secret/secret.ts';
 
 export type KubeletAuth =
@@ -99,7 +99,7 @@ function readKeyPair(auth: { readonly certificatePath: string; readonly keyPath:
 
 function read(path: string, what: string): string {
   try {
-    return readFileSync(path, 'utf8');
+    return readSavedFile(path).toString();
   } catch (cause) {
     throw invalid(`unable to load ${what}`, path, cause);
   }

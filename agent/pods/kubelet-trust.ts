@@ -1,8 +1,8 @@
-import { readFileSync } from 'node:fs';
 import { Agent as HttpsAgent, type AgentOptions } from 'node:https';
 import { checkServerIdentity, type SecureContextOptions, type TLSSocket } from 'node:tls';
 import { errnoText } from '../../common/errors/errno-text.ts';
 import { messageOf } from '../../common/errors/spiffe-error.ts';
+import { readSavedFile } from '../../common/files/saved-file.ts';
 import { certificatesIn, type KubeletCa } from './kubelet-credentials.ts';
 
 /** What a kubelet's certificate has to satisfy. */
@@ -83,7 +83,7 @@ function readPinned(path: string | undefined): {
   if (path === undefined) return { certificates: [], otherwise: '' };
   const file = JSON.stringify(path);
   try {
-    const certificates = certificatesIn(readFileSync(path, 'utf8'));
+    const certificates = certificatesIn(readSavedFile(path).toString());
     return { certificates, otherwise: `, and ${file} holds another one` };
   } catch (error) {
     const reason = errnoText(error) ?? messageOf(error);

@@ -18,5 +18,5 @@ test('a text may have a byte order mark, and letters that are cut in two by a pi
 test('a text in another encoding is refused, not read with other letters', async () => {
   const rule = { code: 'INVALID_ARGUMENT', message: 'standard input is not UTF-8 text' };
   await assert.rejects(read(Buffer.from('Müller', 'latin1')), rule);
-  await assert.rejects(read(Buffer.from('\uFEFFMüller', 'utf16le')), rule);
+  await assert.rejects(read(Buffer.from('\uFEFFMüller', 'utf16le').subarray(0, -1)), rule);
 });

@@ -23,7 +23,7 @@ export async function readInputBytes(path: string, io: CliIo): Promise<Buffer> {
 /** What an editor saved in another encoding would be stored with other letters. Throws INVALID_ARGUMENT. */
 export function inputText(bytes: Uint8Array, source: string): string {
   const text = findUtf8Text(bytes);
-  if (text !== undefined) return text.replace(/^\uFEFF/, '');
+  if (text !== undefined) return text;
   throw new SpiffeError('INVALID_ARGUMENT', `${source} is not UTF-8 text`);
 }
 

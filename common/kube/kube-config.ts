@@ -1,12 +1,12 @@
 import type * as Client from '@kubernetes/client-node';
 import type { KubeConfig } from '@kubernetes/client-node';
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import type { Agent as HttpsAgent, RequestOptions } from 'node:https';
 import { dirname, resolve } from 'node:path';
 import { systemClock, type Clock } from '../clock/clock.ts';
 import { errnoText } from '../errors/errno-text.ts';
 import { messageOf } from '../errors/spiffe-error.ts';
+import { readSavedFile } from '../files/saved-file.ts';
 import { Secret } from '../secret/secret.ts';
 import { isJsonObject } from '../text/json-object.ts';
 import { systemRoots } from '../x509/system-roots.ts';
@@ -31,7 +31,7 @@ export function kubeConfigAccess(
   return async () => {
     const [client, yaml] = await Promise.all([import('@kubernetes/client-node'), import('yaml')]);
     try {
-      const text = readFileSync(path, 'utf8');
+      const text = readSavedFile(path).toString();
       if (source?.text !== text) {
         source = new KubeConfigSource(text, parseKubeConfig(text, yaml), dirname(path), client);
       }
@@ -94,7 +94,7 @@ class KubeConfigSource {
     const { token, tokenFile, 'token-file': otherName } = this.#file.user;
     const path = tokenFile ?? otherName;
     if (typeof path === 'string' && path !== '') {
-      const text = readFileSync(resolve(this.#folder, path), 'utf8').trim();
+      const text = readSavedFile(resolve(this.#folder, path)).toString().trim();
       if (text === '') throw new Error(`the token file ${JSON.stringify(path)} is empty`);
       return text;
     }

@@ -1,4 +1,5 @@
 import { SpiffeError } from '../errors/spiffe-error.ts';
+import { normalizeSaved } from '../text/utf8-text.ts';
 import { pkcs8Of, type KeyPair } from './keys.ts';
 
 interface PemBlock {
@@ -53,7 +54,7 @@ export function tlsPemOf({ chainDer, keyPair }: TlsIdentity): {
  */
 export function decodePem(pem: string | Uint8Array, label?: string): PemBlock[] {
   if (pem.length > longestPemBytes) throw invalid(`is longer than ${longestPemBytes} bytes`);
-  const text = typeof pem === 'string' ? pem : Buffer.from(pem).toString('latin1');
+  const text = typeof pem === 'string' ? pem : normalizeSaved(pem).toString('latin1');
   const blocks: PemBlock[] = [];
   let open: { label: string; base64: string[] } | undefined;
   for (const line of text.split(lineEnd).map((raw) => raw.trim())) {
@@ -119,6 +120,6 @@ function invalid(rule: string): SpiffeError {
 
 const alphabet = Buffer.from('ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/');
 /** Also between `-----END X-----` and the BEGIN of the next file. */
-const lineEnd = /\r\n?|\n|(?<=-----END [A-Z0-9 ]{1,64}-----)(?=-----BEGIN )/;
+const lineEnd = /\r\n?|\n|\xEF\xBB\xBF|\uFEFF|(?<=-----END [A-Z0-9 ]{1,64}-----)(?=-----BEGIN )/;
 const newline = 0x0a;
 const padding = 0x3d;

@@ -5,6 +5,7 @@ import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { HttpTls } from '../../common/http/http-server.ts';
 import { runLoop } from '../../common/lifecycle/lifecycle.ts';
 import type { Logger } from '../../common/log/logger.ts';
+import { normalizeSaved } from '../../common/text/utf8-text.ts';
 
 export interface ServingCertificateFiles {
   readonly certFilePath: string;
@@ -67,8 +68,8 @@ export class ServingCertificate {
 async function load({ certFilePath, keyFilePath }: ServingCertificateFiles): Promise<HttpTls> {
   try {
     const [certPem, keyPem] = await Promise.all([
-      readFile(certFilePath, 'utf8'),
-      readFile(keyFilePath, 'utf8'),
+      readFile(certFilePath).then(normalizeSaved).then(String),
+      readFile(keyFilePath).then(normalizeSaved).then(String),
     ]);
     if (!new X509Certificate(certPem).checkPrivateKey(createPrivateKey(keyPem))) {
       throw new Error('the private key does not belong to the certificate');

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { messageOf, SpiffeError } from '../../errors/spiffe-error.ts';
 import { printHcl } from '../../config/hcl-printer.ts';
 import type { PluginBlock } from '../../config/plugins.ts';
+import { readSavedFile } from '../../files/saved-file.ts';
 
 /** Where a plugin's configuration comes from; only a file can change while the program runs. */
 export interface PluginData {
@@ -31,7 +31,7 @@ export function hashOfData(text: string): string {
 
 function readDataFile(path: string): string {
   try {
-    return readFileSync(path, 'utf8');
+    return readSavedFile(path).toString();
   } catch (cause) {
     throw new SpiffeError('CONFIG_INVALID', `failed to load plugin data: ${messageOf(cause)}`, {
       cause,

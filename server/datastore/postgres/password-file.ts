@@ -1,5 +1,6 @@
-import { readFileSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
+import { readSavedFile } from '../../../common/files/saved-file.ts';
 
 interface LoginTarget {
   readonly host: string;
@@ -36,7 +37,7 @@ export function readPassword(path: string, target: LoginTarget): string {
 /** Reads a file that holds a secret; one that everybody may read is refused. Throws STORAGE_FAILED. */
 export function readPrivateFile(key: string, path: string): string {
   try {
-    if ((statSync(path).mode & 0o007) === 0) return readFileSync(path, 'utf8');
+    if ((statSync(path).mode & 0o007) === 0) return readSavedFile(path).toString();
   } catch (cause) {
     throw new SpiffeError('STORAGE_FAILED', `unable to read ${key} ${JSON.stringify(path)}`, {
       cause,

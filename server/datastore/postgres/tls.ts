@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
 import type { ConnectionOptions } from 'node:tls';
 import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
+import { readSavedFile } from '../../../common/files/saved-file.ts';
 import { systemRoots } from '../../../common/x509/system-roots.ts';
 import type { TlsSettings } from './connection-string.ts';
 import { readPrivateFile } from './password-file.ts';
@@ -32,7 +32,7 @@ function verification({ mode, rootCert }: TlsSettings): ConnectionOptions {
 
 function readFile(key: string, path: string): string {
   try {
-    return readFileSync(path, 'utf8');
+    return readSavedFile(path).toString();
   } catch (cause) {
     throw new SpiffeError('STORAGE_FAILED', `unable to read ${key} ${JSON.stringify(path)}`, {
       cause,

@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { findingsAbout, type CheckHost, type Finding } from '../../../../common/catalog/finding.ts';
 import { messageOf } from '../../../../common/errors/spiffe-error.ts';
+import { readSavedFile } from '../../../../common/files/saved-file.ts';
 import { findTokenClaims, type TokenClaims } from '../../../../common/kube/token-claims.ts';
 
 /** What an operator should know of the projected token; the server alone can say whether it is good. */
@@ -9,7 +9,7 @@ export function checkToken(path: string, { clock }: Pick<CheckHost, 'clock'>): r
   const { missing } = findingsAbout(about);
   let text: string;
   try {
-    text = readFileSync(path, 'utf8');
+    text = readSavedFile(path).toString();
   } catch (error) {
     return [missing(`the token ${path}`, messageOf(error), howToProject)];
   }

@@ -1,7 +1,7 @@
-import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { definePlugin } from '../../../../common/catalog/plugin.ts';
 import { SpiffeError } from '../../../../common/errors/spiffe-error.ts';
+import { readSavedFile } from '../../../../common/files/saved-file.ts';
 import { Secret } from '../../../../common/secret/secret.ts';
 import type { NodeAttestor } from '../../../attestor/node-attestor.ts';
 
@@ -54,7 +54,7 @@ function readToken(path: string): string {
     failure('UNAVAILABLE', `unable to load token from ${path}`, cause);
   let token;
   try {
-    token = readFileSync(path, 'utf8').trim();
+    token = readSavedFile(path).toString().trim();
   } catch (cause) {
     throw refuse(cause);
   }

@@ -1,9 +1,9 @@
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { definePlugin } from '../../../../common/catalog/plugin.ts';
 import type { ErrorCode } from '../../../../common/errors/codes.ts';
 import { messageOf, SpiffeError } from '../../../../common/errors/spiffe-error.ts';
+import { readSavedFile } from '../../../../common/files/saved-file.ts';
 import { Secret } from '../../../../common/secret/secret.ts';
 import { parseCertificate } from '../../../../common/x509/certificate.ts';
 import { certificatesFromPem } from '../../../../common/x509/pem.ts';
@@ -96,13 +96,13 @@ function readPair({ certificate_path: certificate, private_key_path: key }: Conf
 }
 
 function readCertificates(path: string): Uint8Array[] {
-  const ders = certificatesFromPem(readFileSync(path));
+  const ders = certificatesFromPem(readSavedFile(path));
   for (const der of ders) parseCertificate(der);
   return ders;
 }
 
 function readKey(path: string): KeyObject {
-  const pem = readFileSync(path);
+  const pem = readSavedFile(path);
   try {
     return createPrivateKey(pem);
   } catch {

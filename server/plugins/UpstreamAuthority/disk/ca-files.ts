@@ -1,6 +1,7 @@
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { messageOf, SpiffeError } from '../../../../common/errors/spiffe-error.ts';
+import { normalizeSaved } from '../../../../common/text/utf8-text.ts';
 import { parseCertificate, type Certificate } from '../../../../common/x509/certificate.ts';
 import type { KeyType } from '../../../../common/x509/keys.ts';
 import { verifyPath } from '../../../../common/x509/path.ts';
@@ -91,7 +92,7 @@ function signerFor(key: KeyObject): Signer {
 
 async function readOne(what: 'cert' | 'key' | 'bundle', path: string): Promise<Buffer> {
   try {
-    return await readFile(path);
+    return normalizeSaved(await readFile(path));
   } catch (cause) {
     const text = `unable to load upstream CA ${what}: ${messageOf(cause)}`;
     throw new SpiffeError('STORAGE_FAILED', text, { cause });

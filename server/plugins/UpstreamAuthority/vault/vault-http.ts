@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { request as httpRequest, type IncomingMessage, type RequestOptions } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { messageOf, SpiffeError } from '../../../../common/errors/spiffe-error.ts';
+import { normalizeSaved } from '../../../../common/text/utf8-text.ts';
 import { systemRoots } from '../../../../common/x509/system-roots.ts';
 import type { VaultAccess } from './config.ts';
 
@@ -63,9 +64,9 @@ async function tlsOf(access: VaultAccess) {
     agent: false,
     minVersion: 'TLSv1.2' as const,
     rejectUnauthorized: access.verifies,
-    ca: caCertPath === '' ? [...systemRoots()] : await readFile(caCertPath),
-    ...(clientCertPath !== '' && { cert: await readFile(clientCertPath) }),
-    ...(clientKeyPath !== '' && { key: await readFile(clientKeyPath) }),
+    ca: caCertPath === '' ? [...systemRoots()] : normalizeSaved(await readFile(caCertPath)),
+    ...(clientCertPath !== '' && { cert: normalizeSaved(await readFile(clientCertPath)) }),
+    ...(clientKeyPath !== '' && { key: normalizeSaved(await readFile(clientKeyPath)) }),
   };
 }
 
