@@ -11,7 +11,7 @@ import type { Metrics } from '../common/telemetry/metrics.ts';
 import { adminMethods, publicMethods } from './api/methods.ts';
 import { authorizationInterceptor, Authorizer } from './authorization/authorizer.ts';
 import { rateLimitInterceptor } from './authorization/rate-limits.ts';
-import { startAuthority, type Authority } from './authority.ts';
+import { startAuthority, type Authority } from './rooms/authority.ts';
 import { watchAuthorityExpiry } from './ca/authority-expiry.ts';
 import type { PreparedPlugins } from './catalog/catalog.ts';
 import type { HostLinks } from './catalog/host-services.ts';
@@ -26,7 +26,7 @@ import { openFederationListeners } from './federation/federation.ts';
 import { openFleetEndpoint } from './fleet/fleet-endpoint.ts';
 import { openMemory, type Memory } from './memory/memory.ts';
 import { operatorReads } from './memory/operator-reads.ts';
-import { startPruning } from './pruning.ts';
+import { startPruning } from './rooms/pruning.ts';
 import { startPublication } from './publication/bundle-publication.ts';
 import { buildServices, pruningTasks, type Services } from './services.ts';
 

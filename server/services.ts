@@ -8,7 +8,7 @@ import { Agents } from './attestation/agents.ts';
 import { Attestation } from './attestation/attestation.ts';
 import { JoinTokenIssuer } from './attestation/join-token-issuer.ts';
 import { AuditLog } from './authorization/audit.ts';
-import type { Authority } from './authority.ts';
+import type { Authority } from './rooms/authority.ts';
 import type { PreparedPlugins } from './catalog/catalog.ts';
 import type { ServerConfig } from './config.ts';
 import { warnOfUnboundServers } from './enrollment/api-server.ts';
@@ -18,11 +18,11 @@ import { EnrollmentGate } from './enrollment/gate.ts';
 import { Profiles } from './enrollment/profiles.ts';
 import { ReviewerFiles } from './fleet/reviewer-files.ts';
 import type { Memory } from './memory/memory.ts';
-import type { PruningTask } from './pruning.ts';
+import type { PruningTask } from './rooms/pruning.ts';
 import { createRefresher } from './federation/federation.ts';
 import type { BundleRefresher } from './federation/bundle-refresher.ts';
 import { Registration } from './registration/registration.ts';
-import { openTokens, type TokenServices } from './token-services.ts';
+import { openTokens, type TokenServices } from './rooms/tokens.ts';
 
 /** What decides. */
 export interface Services {

@@ -3,7 +3,7 @@ import type { LogLevel } from '../../common/log/logger.ts';
 import type { ServedMethod } from '../../common/rpc/contract.ts';
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
-import type { Authority } from '../authority.ts';
+import type { Authority } from '../rooms/authority.ts';
 import { signJwtSvid } from '../ca/jwt-svid.ts';
 import type { ServerConfig } from '../config.ts';
 import type { Memory } from '../memory/memory.ts';

@@ -9,7 +9,7 @@ import type { FederationRelationship } from '../../common/spiffe/federation-rela
 import { trustDomainOf } from '../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import type { Metrics } from '../../common/telemetry/metrics.ts';
-import { WatchHub } from '../api/watch/watch-hub.ts';
+import { WatchHub } from './watch/watch-hub.ts';
 import { agentMirror, type AgentIndex } from './agent-index.ts';
 import type { PreparedPlugins } from '../catalog/catalog.ts';
 import type { ServerConfig } from '../config.ts';

@@ -9,7 +9,7 @@ import { checkTokenProfile } from '../../enrollment/token-profile.ts';
 import type { FleetConfig } from '../../fleet/fleet-config.ts';
 import type { ReviewerFiles } from '../../fleet/reviewer-files.ts';
 import { AgentStatuses } from '../../fleet/statuses.ts';
-import type { TokenServices } from '../../token-services.ts';
+import type { TokenServices } from '../../rooms/tokens.ts';
 import { fleetApi } from './fleet-api.ts';
 
 interface ServedFleetOptions {

@@ -1,12 +1,12 @@
-import type { RuntimeHost } from '../common/catalog/prepare-plugins.ts';
-import type { Clock } from '../common/clock/clock.ts';
-import type { Logger } from '../common/log/logger.ts';
-import { CaManager } from './ca/ca-manager.ts';
-import { CaSigner } from './ca/ca-signer.ts';
-import { ServerSvidRotator } from './ca/server-svid.ts';
-import type { PreparedPlugins } from './catalog/catalog.ts';
-import type { ServerConfig } from './config.ts';
-import type { Memory } from './memory/memory.ts';
+import type { RuntimeHost } from '../../common/catalog/prepare-plugins.ts';
+import type { Clock } from '../../common/clock/clock.ts';
+import type { Logger } from '../../common/log/logger.ts';
+import { CaManager } from '../ca/ca-manager.ts';
+import { CaSigner } from '../ca/ca-signer.ts';
+import { ServerSvidRotator } from '../ca/server-svid.ts';
+import type { PreparedPlugins } from '../catalog/catalog.ts';
+import type { ServerConfig } from '../config.ts';
+import type { Memory } from '../memory/memory.ts';
 
 /** What signs. */
 export interface Authority {

@@ -5,7 +5,7 @@ import type { Selector } from '../../../common/spiffe/selector.ts';
 import type { SpiffeId } from '../../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../../common/spiffe/trust-domain.ts';
 import type { EntryRoots } from '../../registration/authorized-entries.ts';
-import type { MirrorObserver } from '../../memory/mirrors.ts';
+import type { MirrorObserver } from '../mirrors.ts';
 import { FanOut, merge } from './fan-out.ts';
 import { Watch, type Notice } from './watch.ts';
 import { WatchedAgents } from './watched-agents.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { silentLogger } from '../common/log/logger.ts';
-import { FakeClock, settle } from '../testkit/fake-clock.ts';
+import { silentLogger } from '../../common/log/logger.ts';
+import { FakeClock, settle } from '../../testkit/fake-clock.ts';
 import { startPruning } from './pruning.ts';
 
 test('a task runs at its interval, survives its failures, and ends with the signal', async () => {

@@ -1,13 +1,13 @@
-import type { Clock } from '../common/clock/clock.ts';
-import type { Logger } from '../common/log/logger.ts';
-import type { Metrics } from '../common/telemetry/metrics.ts';
-import type { ServerConfig } from './config.ts';
-import { BootstrapTokens } from './enrollment/tokens/bootstrap-tokens.ts';
-import { PepperRing } from './enrollment/tokens/pepper-ring.ts';
-import { checkPepper } from './enrollment/tokens/pepper-status.ts';
-import { nodeBindings } from './fleet/node-binding.ts';
-import { NodeTokens } from './fleet/node-tokens.ts';
-import type { Memory } from './memory/memory.ts';
+import type { Clock } from '../../common/clock/clock.ts';
+import type { Logger } from '../../common/log/logger.ts';
+import type { Metrics } from '../../common/telemetry/metrics.ts';
+import type { ServerConfig } from '../config.ts';
+import { BootstrapTokens } from '../enrollment/tokens/bootstrap-tokens.ts';
+import { PepperRing } from '../enrollment/tokens/pepper-ring.ts';
+import { checkPepper } from '../enrollment/tokens/pepper-status.ts';
+import { nodeBindings } from '../fleet/node-binding.ts';
+import { NodeTokens } from '../fleet/node-tokens.ts';
+import type { Memory } from '../memory/memory.ts';
 
 /** What a pepper makes possible. */
 export interface TokenServices {

@@ -6,7 +6,7 @@ import { parseSpiffeId, type SpiffeId } from '../../../common/spiffe/spiffe-id.t
 import { parseTrustDomain } from '../../../common/spiffe/trust-domain.ts';
 import { FakeClock, settle } from '../../../testkit/fake-clock.ts';
 import { entryOf, zetaTest } from '../../../testkit/registration.ts';
-import { EntryIndex } from '../../memory/entry-index.ts';
+import { EntryIndex } from '../entry-index.ts';
 import type { Watch } from './watch.ts';
 import { WatchHub } from './watch-hub.ts';
 

@@ -1,5 +1,5 @@
-import type { Clock } from '../common/clock/clock.ts';
-import type { Logger } from '../common/log/logger.ts';
+import type { Clock } from '../../common/clock/clock.ts';
+import type { Logger } from '../../common/log/logger.ts';
 
 export interface PruningTask {
   readonly name: string;
