@@ -1,29 +1,23 @@
-import type { RuntimeHost } from '../../common/catalog/prepare-plugins.ts';
-import type { Clock } from '../../common/clock/clock.ts';
-import { formatDuration } from '../../common/config/duration.ts';
-import { hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
-import type { Lifecycle } from '../../common/lifecycle/lifecycle.ts';
-import type { Logger } from '../../common/log/logger.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { FederationRelationship } from '../../common/spiffe/federation-relationship.ts';
-import { trustDomainOf } from '../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
-import type { Metrics } from '../../common/telemetry/metrics.ts';
-import { WatchHub } from './watch/watch-hub.ts';
-import { agentMirror, type AgentIndex } from './agent-index.ts';
-import type { PreparedPlugins } from '../catalog/catalog.ts';
-import type { ServerConfig } from '../config.ts';
+import type { ServerContext } from '../context.ts';
 import type { Datastore } from '../datastore/datastore.ts';
-import { DatastoreContact } from './datastore-contact.ts';
 import { EnrolledClusters } from '../enrollment/clusters.ts';
 import { CredentialBindings } from '../enrollment/credential-binding.ts';
-import { ProfileIndex, profileMirror } from './profile-index.ts';
+import type { Room } from '../rooms/room.ts';
+import { agentMirror, type AgentIndex } from './agent-index.ts';
 import { ChangeFollower } from './change-follower.ts';
+import { DatastoreContact } from './datastore-contact.ts';
 import { EntryIndex } from './entry-index.ts';
 import { entryMirror, notifying, observed, trustDomainMirror } from './mirrors.ts';
+import { openDatastore } from './open-datastore.ts';
+import { operatorReads, type OperatorReads } from './operator-reads.ts';
+import { ProfileIndex, profileMirror } from './profile-index.ts';
+import { WatchHub } from './watch/watch-hub.ts';
 
-/** The datastore and what mirrors it. */
-export interface Memory {
+/** The datastore, and the indexes in memory that follow its change log. */
+export interface Memory extends Room {
   readonly store: Datastore;
   readonly entries: EntryIndex;
   readonly agents: AgentIndex;
@@ -36,35 +30,22 @@ export interface Memory {
   readonly relationships: Map<TrustDomain, FederationRelationship>;
   /** Called after a bundle or a relationship changed. */
   readonly federationListeners: Set<() => void>;
-  /** The agents that want to hear of changes. */
+  /** The open watches of agents. */
   readonly watches: WatchHub;
   readonly follower: ChangeFollower;
   readonly contact: DatastoreContact;
-}
-
-interface MemoryDeps extends RuntimeHost {
-  readonly plugins: Pick<PreparedPlugins, 'openDatastore'>;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly metrics: Metrics;
-  readonly version: string;
-  /** Ends the wait for a datastore that is away. */
-  readonly ending?: AbortSignal | undefined;
+  readonly reads: OperatorReads;
 }
 
 /**
  * Opens the datastore, reads everything once, and follows it until the lifecycle ends. Waits while the
  * datastore is away.
  */
-export async function openMemory(
-  { trustDomain, changePollMs }: ServerConfig,
-  deps: MemoryDeps,
-  lifecycle: Lifecycle,
-): Promise<Memory> {
-  const { clock, log } = deps;
-  const store = await openDatastore(trustDomain, deps);
-  lifecycle.defer('datastore', () => store.close());
-  await checkTrustDomain(store, trustDomain, log);
+export async function openMemory(context: ServerContext): Promise<Memory> {
+  const { clock, hostLinks, lifecycle, metrics } = context;
+  const { changePollMs, changesKeptMs, trustDomain } = context.config;
+  const log = context.log.child({ subsystem_name: 'datastore' });
+  const store = await openDatastore(context);
   const entries = new EntryIndex(trustDomain);
   const agents: AgentIndex = new Map();
   const profiles = new ProfileIndex();
@@ -88,14 +69,11 @@ export async function openMemory(
     },
   });
   const bundleMirror = notifying(trustDomainMirror(bundles, store.bundles), tell);
-  const contact = new DatastoreContact({
-    ...deps,
-    log: log.child({ subsystem_name: 'datastore' }),
-  });
+  const contact = new DatastoreContact({ clock, log, metrics });
   const follower = new ChangeFollower({
     changes: store.changes,
     mirrors: {
-      // Before the agents, who would else look outdated for a moment after a new version.
+      // Profiles first: otherwise the agents of a new version look outdated for a moment.
       enrollment: observed(profileMirror(profiles, store.enrollment), watches.profileObserver),
       entry: observed(entryMirror(entries, store.entries), watches.entryObserver),
       agent: observed(agentMirror(agents, store.agents), watches.agentObserver),
@@ -107,61 +85,17 @@ export async function openMemory(
     contact,
   });
   await follower.start(lifecycle.signal);
+  hostLinks.hasAgent = async (id) => (await store.agents.find(id)) !== undefined;
+  const mirrored = { store, entries, agents, bundles, relationships, follower, contact };
+  const pruneChanges = () => store.changes.prune(clock.now() - changesKeptMs);
   return {
-    store,
-    entries,
-    agents,
+    ...mirrored,
     profiles,
     clusters,
     bindings,
-    bundles,
-    relationships,
     federationListeners,
     watches,
-    follower,
-    contact,
+    reads: operatorReads(mirrored, { clock, log, metrics }),
+    pruning: [{ name: 'changes', everyMs: changesKeptMs / 2, run: pruneChanges }],
   };
 }
-
-/** A server that started before its database does not end: it says what it waits for, and waits. */
-async function openDatastore(
-  trustDomain: TrustDomain,
-  { plugins, clock, log: serverLog, version, runtime, ending }: MemoryDeps,
-): Promise<Datastore> {
-  const log = serverLog.child({ subsystem_name: 'datastore' });
-  for (let pauseMs = shortestPauseMs; ; pauseMs = Math.min(2 * pauseMs, longestPauseMs)) {
-    try {
-      return await plugins.openDatastore({ trustDomain, clock, version, log, runtime });
-    } catch (error) {
-      if (!hasCode(error, 'STORAGE_UNAVAILABLE')) throw error;
-      log.warn('The datastore does not answer; the server waits for it', {
-        error,
-        retry_interval: formatDuration(pauseMs),
-      });
-    }
-    await clock.sleep(pauseMs, ending);
-  }
-}
-
-/** A database of another trust domain would hand out identities that nobody can verify. */
-async function checkTrustDomain(
-  store: Datastore,
-  trustDomain: TrustDomain,
-  log: Logger,
-): Promise<void> {
-  const first = { size: 1, token: '' };
-  const [entry] = (await store.entries.list({}, first)).items;
-  if (entry !== undefined && trustDomainOf(entry.spiffeId) !== trustDomain) {
-    throw new SpiffeError(
-      'FAILED_PRECONDITION',
-      `the datastore has entries of trust domain ${JSON.stringify(trustDomainOf(entry.spiffeId))}, not ${JSON.stringify(trustDomain)}`,
-    );
-  }
-  const [agent] = (await store.agents.list({}, first)).items;
-  if (agent !== undefined && trustDomainOf(agent.spiffeId) !== trustDomain) {
-    log.warn('The datastore has agents of another trust domain', { agent_id: agent.spiffeId });
-  }
-}
-
-const shortestPauseMs = 500;
-const longestPauseMs = 10_000;

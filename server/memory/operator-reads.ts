@@ -1,15 +1,22 @@
 import type { Clock } from '../../common/clock/clock.ts';
 import type { Logger } from '../../common/log/logger.ts';
-import type { Metrics } from '../../common/telemetry/metrics.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { FederationRelationship } from '../../common/spiffe/federation-relationship.ts';
 import type { RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
-import type { Agent, AgentFilter, EntryFilter, PageRequest } from '../datastore/datastore.ts';
+import type { Metrics } from '../../common/telemetry/metrics.ts';
+import type {
+  Agent,
+  AgentFilter,
+  EntryFilter,
+  PageRequest,
+  Datastore,
+} from '../datastore/datastore.ts';
+import type { AgentIndex } from './agent-index.ts';
+import type { EntryIndex } from './entry-index.ts';
 import { agentMatcher, entryMatcher } from './matching.ts';
 import { RememberedReads, type OutageOptions, type Reads } from './remembered-reads.ts';
-import type { Memory } from './memory.ts';
 
 /** What operators read also while the datastore is away. */
 export interface OperatorReads {
@@ -22,8 +29,17 @@ export interface OperatorReads {
 /** No filter. */
 type Everything = Record<string, never>;
 
+interface Mirrored extends Pick<OutageOptions, 'contact' | 'follower'> {
+  readonly store: Datastore;
+  readonly entries: EntryIndex;
+  readonly agents: AgentIndex;
+  readonly bundles: ReadonlyMap<TrustDomain, Bundle>;
+  readonly relationships: ReadonlyMap<TrustDomain, FederationRelationship>;
+}
+
+/** Reads from the datastore, and from memory while the datastore is unreachable. */
 export function operatorReads(
-  { store, contact, follower, entries, agents, bundles, relationships }: Memory,
+  { store, contact, follower, entries, agents, bundles, relationships }: Mirrored,
   { clock, log, metrics }: { clock: Clock; log: Logger; metrics: Metrics },
 ): OperatorReads {
   const fromMemory = metrics.counter(
@@ -31,11 +47,7 @@ export function operatorReads(
     'Reads of operators that were answered from memory, as the datastore did not answer',
     ['kind'],
   );
-  const subsystem_name = 'datastore';
-  const options: OutageOptions = {
-    ...{ contact, follower, fromMemory, clock },
-    log: log.child({ subsystem_name }),
-  };
+  const options = { contact, follower, fromMemory, clock, log };
   return {
     entries: new RememberedReads(
       store.entries,
@@ -57,7 +69,7 @@ export function operatorReads(
       unfiltered({
         find: (name: TrustDomain) => store.federation.find(name),
         list: (page) => store.federation.list(page),
-        // Nobody counts them.
+        // The datastore has no count of relationships.
         count: () => Promise.resolve(relationships.size),
       }),
       kept('federation relationships', relationships),

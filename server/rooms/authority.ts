@@ -1,54 +1,77 @@
-import type { RuntimeHost } from '../../common/catalog/prepare-plugins.ts';
-import type { Clock } from '../../common/clock/clock.ts';
-import type { Logger } from '../../common/log/logger.ts';
+import type { TlsCredentials } from '../../common/rpc/server/tls-listener.ts';
+import { localAuthorityApi } from '../api/local-authority/local-authority-api.ts';
+import { watchAuthorityExpiry } from '../ca/authority-expiry.ts';
 import { CaManager } from '../ca/ca-manager.ts';
 import { CaSigner } from '../ca/ca-signer.ts';
 import { ServerSvidRotator } from '../ca/server-svid.ts';
-import type { PreparedPlugins } from '../catalog/catalog.ts';
-import type { ServerConfig } from '../config.ts';
+import type { ServerContext } from '../context.ts';
+import { serverCredentials } from '../endpoints/server-credentials.ts';
 import type { Memory } from '../memory/memory.ts';
+import type { Room } from './room.ts';
 
-/** What signs. */
-export interface Authority {
+export interface AuthorityRoom extends Room {
   readonly ca: CaManager;
   readonly signer: CaSigner;
   readonly svid: ServerSvidRotator;
+  /** The server's own X509-SVID, for TLS listeners. */
+  readonly credentials: () => TlsCredentials;
 }
 
-interface AuthorityDeps extends RuntimeHost {
-  readonly plugins: Pick<
-    PreparedPlugins,
-    'createKeyManager' | 'createCredentialComposers' | 'createUpstreamAuthority'
-  >;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly version: string;
-  readonly env: Readonly<Record<string, string | undefined>>;
-  /** Ends the wait for an upstream authority that is away. */
-  readonly ending?: AbortSignal;
-}
-
-/** Finds or makes the CA and the server's own X509-SVID, and rotates both until the signal. */
+/**
+ * Finds or makes the CA and the server's own X509-SVID, and rotates both. Waits while the upstream
+ * authority is unreachable.
+ */
 export async function startAuthority(
-  config: ServerConfig,
-  { plugins, clock, log, version, env, ending, runtime }: AuthorityDeps,
-  { store, follower, bundles, federationListeners: listeners }: Memory,
-  signal: AbortSignal,
-): Promise<Authority> {
-  const { trustDomain } = config;
-  const keys = await plugins.createKeyManager({ trustDomain, clock, version, runtime });
-  const composers = await plugins.createCredentialComposers({
-    trustDomain,
-    clock,
-    version,
-    runtime,
+  context: ServerContext,
+  memory: Memory,
+): Promise<AuthorityRoom> {
+  const { clock, config, hostLinks } = context;
+  const ca = await startCa(context, memory);
+  const signer = new CaSigner(ca, clock);
+  const svid = await startServerSvid(context, memory, signer);
+  // Another server on this database may have tainted or revoked a CA that this server depends on.
+  const wake = () => {
+    ca.wake();
+    svid.wake();
+  };
+  memory.federationListeners.add(wake);
+  context.lifecycle.signal.addEventListener('abort', () => memory.federationListeners.delete(wake));
+  hostLinks.identity = () => {
+    const { chainDer, keyPair } = svid.current();
+    return { chainDer, keyPair, bundle: memory.bundles.get(config.trustDomain) };
+  };
+  const onTainted = async () => {
+    await memory.follower.catchUp();
+    await svid.look();
+  };
+  const pruneJournals = async () => {
+    // Another server on this database may have a shorter ca_ttl: its pruning must spare our journal.
+    await ca.touchJournal();
+    return memory.store.journals.prune(clock.now() - config.ca.ttlMs - 14 * 24 * hourMs);
+  };
+  return {
+    ca,
+    signer,
+    svid,
+    credentials: serverCredentials(() => svid.current()),
+    methods: localAuthorityApi({ authorities: ca, onTainted, jwtEnabled: config.jwtSvidsEnabled }),
+    pruning: [{ name: 'CA journals', everyMs: 8 * hourMs, run: pruneJournals }],
+  };
+}
+
+async function startCa(context: ServerContext, { store, follower }: Memory): Promise<CaManager> {
+  const { clock, config, ending, env, log, metrics, pluginHost, plugins } = context;
+  const { signal } = context.lifecycle;
+  const keys = await plugins.createKeyManager(pluginHost);
+  const composers = await plugins.createCredentialComposers(pluginHost);
+  const upstream = await plugins.createUpstreamAuthority({
+    ...pluginHost,
+    env,
+    signal,
+    log: log.child({ subsystem_name: 'upstream_authority' }),
   });
-  const caLog = log.child({ subsystem_name: 'ca_manager' });
-  const upstreamLog = log.child({ subsystem_name: 'upstream_authority' });
-  const host = { trustDomain, clock, version, env, signal, log: upstreamLog, runtime };
-  const upstream = await plugins.createUpstreamAuthority(host);
   const ca = new CaManager({
-    trustDomain,
+    trustDomain: config.trustDomain,
     caTtlMs: config.ca.ttlMs,
     caKeyType: config.ca.keyType,
     jwtKeyType: config.ca.jwtKeyType,
@@ -59,14 +82,24 @@ export async function startAuthority(
     composers,
     store,
     clock,
-    log: caLog,
+    log: log.child({ subsystem_name: 'ca_manager' }),
   });
   await ca.start(ending === undefined ? signal : AbortSignal.any([signal, ending]));
   await follower.catchUp();
   ca.run(signal);
-  const signer = new CaSigner(ca, clock);
+  const active = (kind: 'x509' | 'jwt') => ca[kind].current;
+  const isFailing = () => ca.failure !== undefined;
+  watchAuthorityExpiry({ active, isFailing, clock, log, metrics }, signal);
+  return ca;
+}
+
+async function startServerSvid(
+  { clock, config, lifecycle, log }: ServerContext,
+  { bundles }: Memory,
+  signer: CaSigner,
+): Promise<ServerSvidRotator> {
   const svid = new ServerSvidRotator({
-    trustDomain,
+    trustDomain: config.trustDomain,
     keyType: config.ca.keyType,
     ttlMs: config.x509SvidTtlMs,
     signer,
@@ -75,13 +108,8 @@ export async function startAuthority(
     log: log.child({ subsystem_name: 'svid_rotator' }),
   });
   await svid.rotateIfDue();
-  svid.run(signal);
-  // What another server on this database did to a CA that this one hangs from is followed at once.
-  const wake = () => {
-    ca.wake();
-    svid.wake();
-  };
-  listeners.add(wake);
-  signal.addEventListener('abort', () => listeners.delete(wake), { once: true });
-  return { ca, signer, svid };
+  svid.run(lifecycle.signal);
+  return svid;
 }
+
+const hourMs = 3_600_000;

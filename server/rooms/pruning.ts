@@ -7,7 +7,10 @@ export interface PruningTask {
   run(): Promise<number>;
 }
 
-/** Runs each task now and then until the signal; one that fails is logged and tried again. */
+/** How often expired entries and tokens are deleted. */
+export const usualPruningMs = 300_000;
+
+/** Runs each task at its interval until the signal. A task that fails is logged and runs again. */
 export function startPruning(
   tasks: readonly PruningTask[],
   signal: AbortSignal,

@@ -1,7 +1,4 @@
-import type { Clock } from '../../common/clock/clock.ts';
-import type { Logger } from '../../common/log/logger.ts';
-import type { Metrics } from '../../common/telemetry/metrics.ts';
-import type { ServerConfig } from '../config.ts';
+import type { ServerContext } from '../context.ts';
 import { BootstrapTokens } from '../enrollment/tokens/bootstrap-tokens.ts';
 import { PepperRing } from '../enrollment/tokens/pepper-ring.ts';
 import { checkPepper } from '../enrollment/tokens/pepper-status.ts';
@@ -9,7 +6,7 @@ import { nodeBindings } from '../fleet/node-binding.ts';
 import { NodeTokens } from '../fleet/node-tokens.ts';
 import type { Memory } from '../memory/memory.ts';
 
-/** What a pepper makes possible. */
+/** Bootstrap tokens and node tokens; both need a pepper. */
 export interface TokenServices {
   readonly ring: PepperRing;
   readonly bootstrap: BootstrapTokens;
@@ -17,21 +14,17 @@ export interface TokenServices {
   readonly node: NodeTokens | undefined;
 }
 
-interface TokenServicesDeps {
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly metrics: Metrics;
-}
-
 /**
  * Undefined without a pepper. Throws FAILED_PRECONDITION when tokens are stored under keys that the
  * configuration lacks.
  */
 export async function openTokens(
-  { fleet, forgottenKeyIds, pepper, spireJoinTokenIds, trustDomain }: ServerConfig,
-  { clock, log, metrics }: TokenServicesDeps,
+  context: ServerContext,
   { bindings, store }: Pick<Memory, 'bindings' | 'store'>,
 ): Promise<TokenServices | undefined> {
+  const { clock, config, metrics } = context;
+  const { fleet, forgottenKeyIds, pepper, spireJoinTokenIds, trustDomain } = config;
+  const log = context.log.child({ subsystem_name: 'enrollment' });
   const ring = pepper && new PepperRing(pepper);
   const inUse = { ring, forgottenKeyIds, hasFleet: fleet !== undefined };
   await checkPepper(inUse, store.tokens, clock.now(), log);

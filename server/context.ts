@@ -1,0 +1,72 @@
+import type { PluginRuntime } from '../common/catalog/plugin-runtime.ts';
+import type { Clock } from '../common/clock/clock.ts';
+import type { Environment } from '../common/config/expand-env.ts';
+import { SpiffeError } from '../common/errors/spiffe-error.ts';
+import { makeFolder } from '../common/files/make-folder.ts';
+import type { Lifecycle } from '../common/lifecycle/lifecycle.ts';
+import type { LogLevel, Logger } from '../common/log/logger.ts';
+import type { TrustDomain } from '../common/spiffe/trust-domain.ts';
+import type { Metrics } from '../common/telemetry/metrics.ts';
+import { AuditLog } from './authorization/audit.ts';
+import type { PreparedPlugins } from './catalog/catalog.ts';
+import type { HostLinks } from './catalog/host-services.ts';
+import { createPluginRuntime } from './catalog/start-runtime.ts';
+import type { ServerConfig } from './config.ts';
+import { openEndpoints } from './endpoints/endpoints.ts';
+
+/** What the process gives to a server. */
+export interface ServerHost {
+  readonly plugins: PreparedPlugins;
+  readonly log: Logger;
+  readonly logControl: { level(): LogLevel; setLevel(level: LogLevel): void };
+  readonly clock: Clock;
+  readonly metrics: Metrics;
+  readonly version: string;
+  readonly env: Environment;
+  /** Aborted when the program is told to end, also while the server still starts. */
+  readonly ending?: AbortSignal;
+  /** Replaces the admin socket and the port in a simulation. */
+  readonly openEndpoints?: typeof openEndpoints;
+}
+
+/** The surroundings that all rooms share. A room that needs another room takes it as an argument. */
+export interface ServerContext extends ServerHost {
+  readonly config: ServerConfig;
+  readonly lifecycle: Lifecycle;
+  readonly audit: AuditLog;
+  /** What every plugin is offered; a room adds what its own plugins need. */
+  readonly pluginHost: {
+    readonly trustDomain: TrustDomain;
+    readonly clock: Clock;
+    readonly version: string;
+    readonly runtime: PluginRuntime;
+  };
+  /** External plugins start before the rooms they may call; those rooms register here. */
+  readonly hostLinks: HostLinks;
+}
+
+/** Makes the data directory and the runtime of external plugins. Throws STORAGE_FAILED. */
+export function openContext(
+  config: ServerConfig,
+  host: ServerHost,
+  lifecycle: Lifecycle,
+): ServerContext {
+  const { clock, log, version } = host;
+  makeDataDir(config.dataDir);
+  const hostLinks: HostLinks = {};
+  const runtime = createPluginRuntime(config, host, hostLinks);
+  lifecycle.defer('plugins', () => runtime.stop());
+  const pluginHost = { trustDomain: config.trustDomain, clock, version, runtime };
+  const audit = new AuditLog(log.child({ subsystem_name: 'api' }));
+  return { ...host, config, lifecycle, audit, pluginHost, hostLinks };
+}
+
+function makeDataDir(path: string): void {
+  try {
+    makeFolder(path, 0o755);
+  } catch (cause) {
+    throw new SpiffeError('STORAGE_FAILED', `unable to create data_dir ${JSON.stringify(path)}`, {
+      cause,
+    });
+  }
+}

@@ -1,0 +1,58 @@
+import { formatDuration } from '../../common/config/duration.ts';
+import { SpiffeError, hasCode } from '../../common/errors/spiffe-error.ts';
+import type { Logger } from '../../common/log/logger.ts';
+import { trustDomainOf } from '../../common/spiffe/spiffe-id.ts';
+import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
+import type { ServerContext } from '../context.ts';
+import type { Datastore } from '../datastore/datastore.ts';
+
+/**
+ * Opens the datastore until the lifecycle ends; waits while it is unreachable. Throws
+ * FAILED_PRECONDITION for the database of another trust domain.
+ */
+export async function openDatastore(context: ServerContext): Promise<Datastore> {
+  const store = await waitForDatastore(context);
+  context.lifecycle.defer('datastore', () => store.close());
+  await checkTrustDomain(store, context.config.trustDomain, context.log);
+  return store;
+}
+
+async function waitForDatastore(context: ServerContext): Promise<Datastore> {
+  const { clock, ending, pluginHost, plugins } = context;
+  const log = context.log.child({ subsystem_name: 'datastore' });
+  for (let pauseMs = shortestPauseMs; ; pauseMs = Math.min(2 * pauseMs, longestPauseMs)) {
+    try {
+      return await plugins.openDatastore({ ...pluginHost, log });
+    } catch (error) {
+      if (!hasCode(error, 'STORAGE_UNAVAILABLE')) throw error;
+      log.warn('The datastore does not answer; the server waits for it', {
+        error,
+        retry_interval: formatDuration(pauseMs),
+      });
+    }
+    await clock.sleep(pauseMs, ending);
+  }
+}
+
+/** A database of another trust domain would hand out identities that nobody can verify. */
+async function checkTrustDomain(
+  store: Datastore,
+  trustDomain: TrustDomain,
+  log: Logger,
+): Promise<void> {
+  const first = { size: 1, token: '' };
+  const [entry] = (await store.entries.list({}, first)).items;
+  if (entry !== undefined && trustDomainOf(entry.spiffeId) !== trustDomain) {
+    throw new SpiffeError(
+      'FAILED_PRECONDITION',
+      `the datastore has entries of trust domain ${JSON.stringify(trustDomainOf(entry.spiffeId))}, not ${JSON.stringify(trustDomain)}`,
+    );
+  }
+  const [agent] = (await store.agents.list({}, first)).items;
+  if (agent !== undefined && trustDomainOf(agent.spiffeId) !== trustDomain) {
+    log.warn('The datastore has agents of another trust domain', { agent_id: agent.spiffeId });
+  }
+}
+
+const shortestPauseMs = 500;
+const longestPauseMs = 10_000;

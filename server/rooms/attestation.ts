@@ -1,0 +1,83 @@
+import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
+import { agentApi } from '../api/agent/agent-api.ts';
+import { Agents } from '../attestation/agents.ts';
+import { Attestation } from '../attestation/attestation.ts';
+import { JoinTokenIssuer } from '../attestation/join-token-issuer.ts';
+import type { ServerConfig } from '../config.ts';
+import type { ServerContext } from '../context.ts';
+import { ReviewerFiles } from '../fleet/reviewer-files.ts';
+import type { Memory } from '../memory/memory.ts';
+import type { AuthorityRoom } from './authority.ts';
+import type { EnrollmentRoom } from './enrollment.ts';
+import { usualPruningMs, type PruningTask } from './pruning.ts';
+import type { Room } from './room.ts';
+import type { TokenServices } from './tokens.ts';
+
+export interface AttestationRoom extends Room {
+  readonly agents: Agents;
+  /** Node attestors record the state of their reviewer credentials here. */
+  readonly reviewerFiles: ReviewerFiles;
+}
+
+/** Starts the node attestors; admits, renews and evicts agents. */
+export async function startAttestation(
+  context: ServerContext,
+  memory: Memory,
+  authority: AuthorityRoom,
+  enrollment: EnrollmentRoom,
+  tokens: TokenServices | undefined,
+): Promise<AttestationRoom> {
+  const { audit, clock, config, env, log, metrics, pluginHost, plugins } = context;
+  const { agentSpiffeIdAsSelector, agentTtlMs: ttlMs, trustDomain } = config;
+  const { bindings, bundles, follower, reads, store } = memory;
+  const { gate } = enrollment;
+  const reviewerFiles = new ReviewerFiles(clock);
+  const attestors = await plugins.createNodeAttestors({
+    ...pluginHost,
+    env,
+    log: log.child({ subsystem_name: 'node_attestor' }),
+    tokens: store.agents,
+    ownBundle: () => bundles.get(trustDomain),
+    enrollment: gate,
+    reviewers: store.reviewers,
+    reviewerFiles,
+    metrics,
+    bootstrapTokens: tokens?.bootstrap,
+  });
+  await enrollment.checkClusters();
+
+  const signer = {
+    signAgentX509Svid: (spiffeId: SpiffeId, publicKeyDer: Uint8Array) =>
+      authority.signer.signAgentX509Svid({ spiffeId, publicKeyDer, ttlMs }),
+  };
+  const shared = { trustDomain, store: store.agents, follower, signer, clock, log };
+  const agents = new Agents({ ...shared, index: memory.agents, bindings });
+  const attestation = new Attestation({ ...shared, attestors, agentSpiffeIdAsSelector, gate });
+  const joinTokens = new JoinTokenIssuer({ ...shared, peppered: tokens?.bootstrap });
+  return {
+    agents,
+    reviewerFiles,
+    methods: agentApi({
+      trustDomain,
+      store: reads.agents,
+      attestation,
+      agents,
+      joinTokens,
+      audit,
+      clock,
+    }),
+    pruning: [
+      { name: 'join tokens', everyMs: usualPruningMs, run: () => joinTokens.prune() },
+      ...expiredAgents(config.agentPruning, agents),
+    ],
+  };
+}
+
+function expiredAgents(
+  { expiredForMs, includeTofu, batchSize: limit }: ServerConfig['agentPruning'],
+  agents: Agents,
+): readonly PruningTask[] {
+  if (expiredForMs === undefined) return [];
+  const run = () => agents.prune({ expiredForMs, includeTofu, limit });
+  return [{ name: 'agents', everyMs: 3_600_000, run }];
+}

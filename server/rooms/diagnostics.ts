@@ -1,0 +1,45 @@
+import { debugApi } from '../api/debug/debug-api.ts';
+import { healthApi } from '../api/health/health-api.ts';
+import { loggerApi } from '../api/logger/logger-api.ts';
+import type { ServerContext } from '../context.ts';
+import { serverChecks } from '../endpoints/health-checks.ts';
+import type { Memory } from '../memory/memory.ts';
+import type { AuthorityRoom } from './authority.ts';
+import type { Room } from './room.ts';
+
+/** Log level, debug information and gRPC health, on the admin socket. */
+export function startDiagnostics(
+  { clock, config, logControl }: ServerContext,
+  { agents, bundles, entries }: Memory,
+  { svid }: AuthorityRoom,
+): Room {
+  const hasBundle = () => bundles.has(config.trustDomain);
+  const counts = () => ({
+    agents: agents.size,
+    entries: entries.size,
+    federatedBundles: bundles.size - (hasBundle() ? 1 : 0),
+  });
+  return {
+    adminMethods: [
+      ...loggerApi(logControl),
+      ...debugApi({ clock, serverSvid: () => svid.current(), counts }),
+      ...healthApi(hasBundle),
+    ],
+  };
+}
+
+/** The checks of the HTTP health listener. */
+export function healthChecks(
+  { clock, config }: ServerContext,
+  { bundles, contact, store }: Memory,
+  { ca }: AuthorityRoom,
+): ReturnType<typeof serverChecks> {
+  return serverChecks({
+    hasBundle: () => bundles.has(config.trustDomain),
+    checkSigner: () => void ca.x509.signer(),
+    rotationFailure: () => ca.failure,
+    datastoreFailure: () => contact.failure,
+    pingDatastore: () => store.changes.revision(),
+    clock,
+  });
+}

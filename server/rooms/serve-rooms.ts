@@ -1,0 +1,52 @@
+import { createCallerReader } from '../../common/peertracker/peer-tracker.ts';
+import { openFileLimit } from '../../common/process/open-files.ts';
+import { Authorizer, authorizationInterceptor } from '../authorization/authorizer.ts';
+import { rateLimitInterceptor } from '../authorization/rate-limits.ts';
+import type { ServerContext } from '../context.ts';
+import { clientVerifier } from '../endpoints/client-verifier.ts';
+import { openEndpoints } from '../endpoints/endpoints.ts';
+import { rpcMetrics } from '../endpoints/rpc-metrics.ts';
+import type { Memory } from '../memory/memory.ts';
+import type { AttestationRoom } from './attestation.ts';
+import type { AuthorityRoom } from './authority.ts';
+import type { Room } from './room.ts';
+
+/**
+ * Serves the methods of all rooms behind metrics, audit, authorization and rate limits. Resolves with
+ * the address of the port. Throws SOCKET_IN_USE and UNAVAILABLE.
+ */
+export function serveRooms(
+  context: ServerContext,
+  rooms: readonly Room[],
+  { bundles, entries }: Memory,
+  { credentials }: AuthorityRoom,
+  { agents }: AttestationRoom,
+): Promise<{ readonly host: string; readonly port: number }> {
+  const { audit, clock, config, lifecycle, log, metrics } = context;
+  const authorizer = new Authorizer({ adminIds: config.adminIds, entries, agents });
+  return (context.openEndpoints ?? openEndpoints)(
+    {
+      tcp: config.bind,
+      socketPath: config.socketPath,
+      methods: rooms.flatMap((room) => room.methods ?? []),
+      adminMethods: rooms.flatMap((room) => room.adminMethods ?? []),
+      interceptors: [
+        rpcMetrics(metrics, clock),
+        ...(config.auditLog ? [audit.interceptor] : []),
+        authorizationInterceptor(authorizer, (call, as) => audit.authorized(call, as)),
+        rateLimitInterceptor(config.rateLimits, clock),
+      ],
+      credentials,
+      verifyClient: clientVerifier({ ...config, bundles, clock }),
+      trackPeers: createCallerReader(),
+      unixTransport: config.socketTransport,
+      tcpTransport: config.portTransport,
+      tcpLimits: config.portLimits,
+      openFiles: openFileLimit(),
+      log: log.child({ subsystem_name: 'endpoints' }),
+      clock,
+      metrics,
+    },
+    lifecycle,
+  );
+}
