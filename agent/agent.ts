@@ -167,7 +167,7 @@ async function start(
     createPeerTracker(undefined, undefined, (pid) => findShare(procPath, pid)),
     endpoints,
   );
-  const served = { transport: config.socketTransport, limits: config.socketLimits };
+  const served = { limits: config.socketLimits };
   if (methods.length > 0) {
     const at = { path: config.socketPath, mode: 0o777, ...served, trackPeers: visible };
     await edges.serveUnix(at, methods, host);

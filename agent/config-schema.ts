@@ -36,8 +36,8 @@ const experimentalSchema = z.strictObject({
     .optional(),
   jwt_svid_cache_hit_timeout: durationSchema().optional(),
   use_sync_authorized_entries: z.boolean().default(true),
-  /** Ours: what speaks HTTP/2 on the agent's sockets. */
-  socket_transport: z.enum(['grpc-js', 'own']).default('own'),
+  /** Accepted for older files; it has no effect. */
+  socket_transport: z.enum(['grpc-js', 'own']).optional(),
   socket_limits: socketLimitsSchema.prefault({}),
   require_pq_kem: refused(
     z.boolean(),

@@ -1,6 +1,6 @@
 import type { AgentBlock, TelemetryConfig } from './config-schema.ts';
 
-/** Keys that are accepted because SPIRE has them, and do nothing here. */
+/** Keys that are accepted because SPIRE or an earlier release has them, and do nothing here. */
 export function ignoredKeys(agent: AgentBlock, telemetry: TelemetryConfig): string[] {
   const { profiling_enabled: profiles, profiling_port: port } = agent;
   const onRequest = 'has no effect: profiles are taken when somebody asks for one';
@@ -17,5 +17,9 @@ export function ignoredKeys(agent: AgentBlock, telemetry: TelemetryConfig): stri
     telemetry.InMem === undefined
       ? []
       : ['telemetry.InMem has no effect: metrics are not dumped to the log, use Prometheus'];
-  return [...profiling, ...source, ...inMem];
+  const transport =
+    agent.experimental.socket_transport === undefined
+      ? []
+      : ['socket_transport has no effect: there is one HTTP/2 server'];
+  return [...profiling, ...source, ...transport, ...inMem];
 }

@@ -122,6 +122,13 @@ test('profiles are served when they are enabled and have a port, and what has no
   assert.equal(off.profilingPort, undefined);
 });
 
+test('socket_transport is accepted with a warning', () => {
+  const { warnings } = load(
+    minimal('insecure_bootstrap = true\nexperimental { socket_transport = "grpc-js" }'),
+  );
+  assert.deepEqual(warnings, ['socket_transport has no effect: there is one HTTP/2 server']);
+});
+
 test('the full sample shows the defaults, and its plugins load', async () => {
   const full = loadAgentConfig({ path: fullSample });
   await prepareAgentPlugins(full.plugins);

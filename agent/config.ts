@@ -44,7 +44,6 @@ export interface AgentConfig extends Bootstrap {
   readonly sds: SdsConfig;
   readonly syncIntervalMs: number;
   readonly useSyncAuthorizedEntries: boolean;
-  readonly socketTransport: AgentBlock['experimental']['socket_transport'];
   readonly socketLimits: AgentBlock['experimental']['socket_limits'];
   /** Calls per second and caller by method; absent or 0 means no limit. */
   readonly rateLimits: AgentBlock['experimental']['ratelimit'];
@@ -148,7 +147,6 @@ function resolveConfig(
     sds: withSpireRateLimits(agent.sds, definedOnly(experimental.ratelimit)),
     syncIntervalMs: experimental.sync_interval || 5_000,
     useSyncAuthorizedEntries: experimental.use_sync_authorized_entries,
-    socketTransport: experimental.socket_transport,
     socketLimits: experimental.socket_limits,
     rateLimits: experimental.ratelimit,
     telemetry: file.telemetry,

@@ -45,7 +45,6 @@ const { values: options } = parseArgs({
   options: {
     json: { type: 'boolean', default: false },
     spire: { type: 'boolean', default: false },
-    transport: { type: 'string' },
   },
 });
 
@@ -109,12 +108,8 @@ async function withAgent<T>(
 function ourSettings(): string[] {
   const limits =
     'streams_per_process = 100000 stream_opens_per_second = 0 opens_per_connection_per_second = 0';
-  const transport = options.transport;
   const oneProcess = 'socket_limits { connections_per_process = 8192 calls_per_process = 100000 }';
-  return [
-    `sds { limits { ${limits} } }`,
-    `experimental { ${transport === undefined ? '' : `socket_transport = "${transport}"`} ${oneProcess} }`,
-  ];
+  return [`sds { limits { ${limits} } }`, `experimental { ${oneProcess} }`];
 }
 
 function target(agent: RunningAgent): string[] {

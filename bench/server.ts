@@ -1,4 +1,4 @@
-// `npm run bench:server [-- --json] [-- --only sigil|spire] [-- --transport own|grpc-js] [-- --part sign,sync,create,big]`: our server beside a real
+// `npm run bench:server [-- --json] [-- --only sigil|spire] [-- --part sign,sync,create,big]`: our server beside a real
 // spire-server under the same load, one after the other. See bench/README.md for what the figures mean.
 import { execFileSync } from 'node:child_process';
 import { loadavg } from 'node:os';
@@ -42,8 +42,6 @@ const { values: options } = parseArgs({
     part: { type: 'string', default: 'sign,sync,create,big' },
     entries: { type: 'string', default: '100000' },
     agents: { type: 'string', default: '5000' },
-    /** Ours: what speaks HTTP/2 with agents, in place of the default. */
-    transport: { type: 'string' },
   },
 });
 const parts = options.part.split(',');
@@ -109,12 +107,10 @@ async function measure(
 }
 
 function settingsOf(programs: Programs): readonly string[] {
-  const { transport } = options;
   if (programs !== built) return settings;
-  const chosen = transport === undefined ? '' : `port_transport = "${transport}"`;
   // All agents of the bench have one address.
   const limits = 'port_limits { handshakes_burst = 1000000 }';
-  return [...settings, `experimental { ${chosen}\n${limits} }`];
+  return [...settings, `experimental { ${limits} }`];
 }
 
 /**

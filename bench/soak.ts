@@ -16,7 +16,6 @@ const { values: options } = parseArgs({
   options: {
     minutes: { type: 'string', default: '1' },
     streams: { type: 'string', default: '5000' },
-    transport: { type: 'string', default: 'own' },
   },
 });
 const streams = Number(options.streams);
@@ -69,8 +68,7 @@ async function startSoakedAgent(
     discoverPath: false,
     settings: [
       `sds { limits { ${limits} opens_per_connection_per_second = 0 } }`,
-      `experimental { socket_transport = "${options.transport}"
-        socket_limits { connections_per_process = 8192 calls_per_process = 100000 } }`,
+      `experimental { socket_limits { connections_per_process = 8192 calls_per_process = 100000 } }`,
     ],
   });
   const spiffeId = `spiffe://${server.trustDomain}/soak`;

@@ -19,7 +19,7 @@ export function ttlWarnings(server: ServerBlock): string[] {
     );
 }
 
-/** Keys that are accepted because SPIRE has them, and do nothing here. */
+/** Keys that are accepted because SPIRE or an earlier release has them, and do nothing here. */
 export function ignoredKeys(
   server: ServerBlock,
   telemetry: TelemetryConfig,
@@ -45,6 +45,8 @@ export function ignoredKeys(
       experimental.full_cache_reload_interval,
       `full_cache_reload_interval has no effect: ${always}`,
     ],
+    [experimental.socket_transport, 'socket_transport has no effect: there is one HTTP/2 server'],
+    [experimental.port_transport, 'port_transport has no effect: there is one HTTP/2 server'],
     [timeout ?? oldTimeout, `event_timeout has no effect: ${always}`],
     [
       telemetry.InMem,

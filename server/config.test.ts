@@ -216,6 +216,16 @@ test('lives that the CA cannot grant and keys without effect are warned about', 
   ]);
 });
 
+test('socket_transport and port_transport are accepted with a warning', () => {
+  const { warnings } = load(
+    fileOf(`${minimal}\nexperimental { socket_transport = "own" port_transport = "grpc-js" }`),
+  );
+  assert.deepEqual(warnings, [
+    'socket_transport has no effect: there is one HTTP/2 server',
+    'port_transport has no effect: there is one HTTP/2 server',
+  ]);
+});
+
 const badPlugins: readonly [string, string, RegExp][] = [
   [
     'no datastore',

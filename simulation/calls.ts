@@ -16,7 +16,8 @@ import { SpiffeError } from '../common/errors/spiffe-error.ts';
 import { statusOf, type WireStatus } from '../common/rpc/grpc-status.ts';
 import { handOn } from '../common/rpc/message-reader.ts';
 import { rpcErrorFrom, type RpcError } from '../common/rpc/client/rpc-error.ts';
-import { createServedCall, intercept } from '../common/rpc/server/served-call.ts';
+import { intercept } from '../common/rpc/server/served-call.ts';
+import { createServedCall } from './served-call.ts';
 import { Queue } from './queue.ts';
 
 /** What a program serves on a socket or port. */

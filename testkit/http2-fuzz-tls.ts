@@ -75,7 +75,6 @@ async function openPort(): Promise<Port> {
     interceptors: [count],
     log: loudLogger,
     clock: systemClock,
-    tlsTransport: 'own',
     limits: { handshakesBurst: Number.MAX_SAFE_INTEGER },
   });
   const { port } = await server.listenTls({

@@ -10,7 +10,6 @@ import type { AgentConfig } from '../config.ts';
 interface UnixSocket {
   readonly path: string;
   readonly mode: number;
-  readonly transport: AgentConfig['socketTransport'];
   readonly limits: AgentConfig['socketLimits'];
   readonly trackPeers: PeerTracker;
 }
@@ -25,7 +24,7 @@ export interface SocketHost {
 
 /** Serves methods on a Unix socket until the lifecycle ends. Throws when the socket cannot be had. */
 export async function serveUnix(
-  { limits, mode, path, trackPeers, transport }: UnixSocket,
+  { limits, mode, path, trackPeers }: UnixSocket,
   methods: readonly ServedMethod[],
   { clock, interceptors, lifecycle, log, metrics }: SocketHost,
 ): Promise<void> {
@@ -35,7 +34,6 @@ export async function serveUnix(
     log,
     clock,
     metrics,
-    unixTransport: transport,
     limits: {
       maxConnections: limits.connections,
       maxConnectionsPerUid: limits.connections_per_uid,

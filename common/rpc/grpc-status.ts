@@ -34,7 +34,7 @@ export function statusOf(error: unknown): WireStatus {
     return { code: grpcStatus.INTERNAL, details: 'internal error' };
   }
   const code = grpcStatus[errorCodes[error.code].grpc];
-  // grpc-js percent-encodes with encodeURI, which throws on a lone surrogate.
+  // The text is percent-encoded as UTF-8, which has no lone surrogates.
   const details = error.message.slice(0, longestText).toWellFormed();
   const refusal = refusals.find((known) => known === error.code);
   if (refusal === undefined) return { code, details };

@@ -27,11 +27,8 @@ const methods = [
 ];
 
 /** Serves the methods that the clients check. */
-export async function serveEcho(
-  path: string,
-  unixTransport: 'own' | 'grpc-js',
-): Promise<RpcServer> {
-  const server = createRpcServer({ methods, log: silentLogger, clock: systemClock, unixTransport });
+export async function serveEcho(path: string): Promise<RpcServer> {
+  const server = createRpcServer({ methods, log: silentLogger, clock: systemClock });
   await server.listenUnix({ path, mode: 0o700, trackPeers: createPeerTracker() });
   return server;
 }

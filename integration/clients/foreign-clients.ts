@@ -12,8 +12,6 @@ export interface ForeignClient {
   readonly command: () => readonly string[];
   /** Names of the server that this library cannot be made to send. */
   readonly unspeakable: readonly string[];
-  /** What it does not get from grpc-js, and why; it is then checked on our own transport only. */
-  readonly notOnGrpcJs?: string;
 }
 
 export const foreignClients: readonly ForeignClient[] = [
@@ -31,7 +29,6 @@ export const foreignClients: readonly ForeignClient[] = [
     },
     // Refused by the library itself: no URI has such an authority.
     unspeakable: ['', '/run/api.sock'],
-    notOnGrpcJs: 'the authority it makes of a domain socket is reset by Node',
   },
   {
     name: 'tonic',
@@ -46,7 +43,6 @@ export const foreignClients: readonly ForeignClient[] = [
       return [found.python, fileURLToPath(new URL('./python/client.py', import.meta.url))];
     },
     unspeakable: [''],
-    notOnGrpcJs: 'it sends compressed messages, which grpc-js takes',
   },
 ];
 

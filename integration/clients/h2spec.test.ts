@@ -17,7 +17,7 @@ suite('h2spec finds our own transport to be HTTP/2', atOnce, () => {
   test('on a Unix socket', () =>
     inWorkspace(async (workspace) => {
       const path = workspace.path('api.sock');
-      const server = await serveEcho(path, 'own');
+      const server = await serveEcho(path);
       const bridge = createServer({ allowHalfOpen: true }, (socket) => {
         const onward = connect({ path, allowHalfOpen: true });
         socket.pipe(onward).pipe(socket);

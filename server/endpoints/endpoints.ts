@@ -4,7 +4,7 @@ import type { Logger } from '../../common/log/logger.ts';
 import type { PeerTracker } from '../../common/peertracker/peer-tracker.ts';
 import type { Interceptor, ServedMethod } from '../../common/rpc/contract.ts';
 import { connectionsFor, type RpcLimits } from '../../common/rpc/limits.ts';
-import { createRpcServer, type Transport } from '../../common/rpc/server/rpc-server.ts';
+import { createRpcServer } from '../../common/rpc/server/rpc-server.ts';
 import type { TlsCredentials, VerifyClient } from '../../common/rpc/server/tls-listener.ts';
 import type { Metrics } from '../../common/telemetry/metrics.ts';
 import { hostAndPort } from '../../common/text/host-port.ts';
@@ -25,10 +25,6 @@ interface EndpointsOptions {
   readonly tcpLimits: ServerConfig['portLimits'];
   /** How many descriptors the process may have: connections are bounded by it. */
   readonly openFiles: number;
-  /** What speaks HTTP/2 on the admin socket. */
-  readonly unixTransport: Transport;
-  /** The same on the TCP port. */
-  readonly tcpTransport: Transport;
   readonly log: Logger;
   readonly clock: Clock;
   readonly metrics: Metrics;
@@ -46,8 +42,7 @@ export async function openEndpoints(
   const maxConnections = connectionsFor(options.openFiles);
   const shared = { interceptors, log, clock, metrics, limits: { maxConnections } };
   const ofAdmins = [...methods, ...options.adminMethods];
-  const { unixTransport } = options;
-  const admin = createRpcServer({ ...shared, methods: ofAdmins, unixTransport });
+  const admin = createRpcServer({ ...shared, methods: ofAdmins });
   lifecycle.defer('admin socket', () => admin.close({ graceMs }));
   await admin.listenUnix({
     path: socketPath,
@@ -59,7 +54,6 @@ export async function openEndpoints(
   const server = createRpcServer({
     ...shared,
     methods,
-    tlsTransport: options.tcpTransport,
     limits: { maxConnections, ...limitsOf(options.tcpLimits) },
   });
   lifecycle.defer('server port', () => server.close({ graceMs }));

@@ -39,8 +39,6 @@ export function serveRooms(
       credentials,
       verifyClient: clientVerifier({ ...config, bundles, clock }),
       trackPeers: createCallerReader(),
-      unixTransport: config.socketTransport,
-      tcpTransport: config.portTransport,
       tcpLimits: config.portLimits,
       openFiles: openFileLimit(),
       log: log.child({ subsystem_name: 'endpoints' }),

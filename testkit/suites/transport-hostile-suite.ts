@@ -107,7 +107,6 @@ function hostilePeers(transport: TransportUnderTest): void {
     const { path, clock } = await serveForTest(context, transport, [echo], { limits });
     const socket = await connectRaw(context, path);
     socket.write(Buffer.concat([Buffer.from(http2Preface), settingsFrame]));
-    // grpc-js keeps this time by the machine's clock, our own transport by the injected one.
     while (!socket.closed) await clock.advance(20);
   });
 

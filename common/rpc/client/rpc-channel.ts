@@ -5,11 +5,12 @@ import {
   status as grpcStatus,
   type CallOptions as GrpcCallOptions,
   type ClientOptions,
+  logVerbosity,
+  setLogVerbosity,
 } from '@grpc/grpc-js';
 import { systemClock, type Clock } from '../../clock/clock.ts';
 import { clientStreamOf } from './client-stream.ts';
 import type { CallOptions, Channel, ClientStream, Encoded, Init, Method } from '../contract.ts';
-import { silenceGrpc } from '../grpc-internals.ts';
 import { defaultLimits } from '../limits.ts';
 import { rpcErrorFrom, type ConnectFault } from './rpc-error.ts';
 import { TlsChannelCredentials, type VerifyServer } from './tls-channel-credentials.ts';
@@ -107,7 +108,8 @@ class GrpcChannel implements RpcChannel {
   #isClosed = false;
 
   constructor(dial: () => Dialled) {
-    silenceGrpc();
+    // grpc-js writes what peers send to stderr, past our log; the statuses say what matters.
+    setLogVerbosity(logVerbosity.NONE);
     this.#dial = dial;
     this.#current = new Connection(dial());
   }

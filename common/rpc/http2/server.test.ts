@@ -37,8 +37,7 @@ import { defaultHttp2Limits } from './http2-limits.ts';
 import { settingId } from './settings.ts';
 
 const own = {
-  createServer: (options: RpcServerOptions) =>
-    createRpcServer({ ...options, unixTransport: 'own' }),
+  createServer: createRpcServer,
   dialUnix,
   dialTls,
 };

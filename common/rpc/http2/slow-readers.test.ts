@@ -12,15 +12,14 @@ import {
 import { rawClient } from '../../../testkit/http2-raw-client.ts';
 import { ask, connectRaw, serveForTest, stable } from '../../../testkit/suites/transport-parts.ts';
 import { credentialsOf, handshake, serveTls } from '../../../testkit/suites/transport-tls-parts.ts';
-import { defaultLimits, type RpcLimits } from '../limits.ts';
 import { dialTls, dialUnix } from '../client/rpc-channel.ts';
-import { createRpcServer, type RpcServerOptions } from '../server/rpc-server.ts';
+import { defaultLimits, type RpcLimits } from '../limits.ts';
 import { serveUnary } from '../serve.ts';
+import { createRpcServer } from '../server/rpc-server.ts';
 import { errorCode } from './faults.ts';
 
 const own = {
-  createServer: (options: RpcServerOptions) =>
-    createRpcServer({ ...options, unixTransport: 'own', tlsTransport: 'own' }),
+  createServer: createRpcServer,
   dialUnix,
   dialTls,
 };

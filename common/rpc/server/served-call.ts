@@ -1,13 +1,5 @@
-import type { Metadata as GrpcMetadata } from '@grpc/grpc-js';
 import type { SpiffeError } from '../../errors/spiffe-error.ts';
-import type {
-  AfterCall,
-  InterceptedCall,
-  Interceptor,
-  Metadata,
-  MethodKind,
-  Peer,
-} from '../contract.ts';
+import type { InterceptedCall, Interceptor, MethodKind } from '../contract.ts';
 
 /** A call under way, with the switch that ends it. */
 export interface ServedCall extends InterceptedCall {
@@ -19,33 +11,6 @@ export interface ServedCall extends InterceptedCall {
 export interface CallObserver {
   started(call: ServedCall): void;
   over(call: ServedCall): void;
-}
-
-/** A call of grpc-js, and how it is told that it is over. */
-export function createServedCall(
-  { path, kind }: { readonly path: string; readonly kind: MethodKind },
-  peer: Peer,
-  metadata: GrpcMetadata,
-): { readonly call: ServedCall; over(error?: unknown): void } {
-  const ending = new AbortController();
-  const afters: AfterCall[] = [];
-  const call: ServedCall = {
-    path,
-    kind,
-    peer,
-    metadata: readable(metadata),
-    signal: ending.signal,
-    abort: (reason) => {
-      if (!ending.signal.aborted) ending.abort(reason);
-    },
-    whenOver: (after) => void afters.push(after),
-  };
-  return {
-    call,
-    over: (error) => {
-      for (const after of afters.splice(0)) after(call, error);
-    },
-  };
 }
 
 /** Runs `handler` inside the interceptors, outermost first. */
@@ -65,13 +30,4 @@ export function intercept(
     }
   };
   return run(0);
-}
-
-function readable(metadata: GrpcMetadata): Metadata {
-  return {
-    get: (name) =>
-      metadata
-        .get(name)
-        .map((value) => (typeof value === 'string' ? value : value.toString('base64'))),
-  };
 }

@@ -3,7 +3,6 @@ import type { ManagedProcess } from './managed-process.ts';
 import { eventually, when } from './poll.ts';
 import { accepts, defaultPrograms, runCli, type CliResult, type Programs } from './programs.ts';
 import type { RunningServer } from './server.ts';
-import { transportUnderTest } from './transport.ts';
 import type { Workspace } from './workspace.ts';
 
 export interface AgentOptions {
@@ -119,7 +118,7 @@ export class RunningAgent {
   trust_domain = "${server.trustDomain}"
   experimental {
     sync_interval = "${options.syncInterval ?? '1s'}"
-${transportUnderTest() === 'grpc-js' ? '    socket_transport = "grpc-js"\n' : ''}${(options.experimental ?? []).map((line) => `    ${line}\n`).join('')}  }
+${(options.experimental ?? []).map((line) => `    ${line}\n`).join('')}  }
 ${(options.settings ?? []).map((line) => `  ${line}\n`).join('')}}
 plugins {
   NodeAttestor ${options.nodeAttestor ?? '"join_token" { plugin_data {} }'}

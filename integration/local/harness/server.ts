@@ -10,7 +10,6 @@ import {
   type CliResult,
   type Programs,
 } from './programs.ts';
-import { portTransportUnderTest } from './transport.ts';
 import type { Workspace } from './workspace.ts';
 
 export interface ServerOptions {
@@ -153,11 +152,6 @@ export class RunningServer {
     return [...this.#command, ...words, '-socketPath', this.socketPath, ...flags];
   }
 
-  /** SPIRE's knows no transports. */
-  get #isOurs(): boolean {
-    return this.#command[0] === process.execPath;
-  }
-
   #config(options: ServerOptions): string {
     const keyManager = options.keyManager ?? 'disk';
     const datastore = options.datastore ?? [
@@ -173,7 +167,7 @@ export class RunningServer {
   data_dir = ${JSON.stringify(this.dataDir)}
   log_level = "${options.logLevel ?? 'DEBUG'}"
   ca_ttl = "${options.caTtl ?? '24h'}"
-${this.#isOurs && portTransportUnderTest() === 'grpc-js' ? '  experimental { port_transport = "grpc-js" }\n' : ''}${(options.settings ?? []).map((line) => `  ${line}\n`).join('')}}
+${(options.settings ?? []).map((line) => `  ${line}\n`).join('')}}
 plugins {
   DataStore "sql" {
     plugin_data {

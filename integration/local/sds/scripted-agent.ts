@@ -1,6 +1,5 @@
 import { systemClock } from '../../../common/clock/clock.ts';
 import { createPeerTracker } from '../../../common/peertracker/peer-tracker.ts';
-import { transportUnderTest } from '../harness/transport.ts';
 import { createRpcServer } from '../../../common/rpc/server/rpc-server.ts';
 import type { Identity, IdentityView } from '../../../common/spiffe/identity-view.ts';
 import type { X509Svid } from '../../../common/spiffe/x509-svid.ts';
@@ -46,7 +45,6 @@ export async function serveScript(
     methods,
     log,
     clock: systemClock,
-    unixTransport: transportUnderTest(),
   });
   await server.listenUnix({ path: socketPath, mode: 0o777, trackPeers: createPeerTracker() });
   workspace.defer(() => server.close({ graceMs: 0 }));

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { aBundle, anIdentity, aView } from '../../../testkit/envoy-views.ts';
 import { rawGrpc } from '../harness/raw-grpc.ts';
-import { transportUnderTest } from '../harness/transport.ts';
 import { Workspace } from '../harness/workspace.ts';
 import { serveScript, type ScriptedAgent } from './scripted-agent.ts';
 
@@ -42,8 +41,6 @@ for (const { path, status } of methods) {
   });
 }
 
-const onGrpcJs = transportUnderTest() === 'grpc-js';
-
 const authorities: readonly (readonly [what: string, headers: Record<string, string>])[] = [
   ['localhost', { ':authority': 'localhost' }],
   ['the name of a cluster', { ':authority': 'spire_agent' }],
@@ -51,7 +48,7 @@ const authorities: readonly (readonly [what: string, headers: Record<string, str
   ['no authority', { host: 'localhost' }],
 ];
 
-/** With grpc-js Node's own HTTP/2 resets these streams before we see them; our own transport serves them. */
+/** Node's own HTTP/2 server would reset these streams. */
 const oddAuthorities: readonly (readonly [what: string, authority: string])[] = [
   ['a path', '/tmp/spire-agent/api.sock'],
   ['nothing', ''],
@@ -68,28 +65,12 @@ for (const [what, headers] of authorities) {
 }
 
 for (const [what, authority] of oddAuthorities) {
-  test(
-    `a client that names us ${what} is served by our own transport`,
-    { skip: onGrpcJs },
-    async () => {
-      for (const method of ['StreamSecrets', 'FetchSecrets']) {
-        const path = `${service}/${method}`;
-        const answer = await rawGrpc(agent.socketPath, path, { ':authority': authority });
-        assert.equal(answer.status, '0', answer.message);
-        assert.ok(answer.bodyBytes > 0);
-      }
-    },
-  );
-
-  test(
-    `a client that names us ${what} is refused by grpc-js, and the others go on`,
-    { skip: !onGrpcJs },
-    async () => {
-      await assert.rejects(
-        rawGrpc(agent.socketPath, `${service}/StreamSecrets`, { ':authority': authority }),
-        { message: /NGHTTP2_PROTOCOL_ERROR/ },
-      );
-      assert.equal((await rawGrpc(agent.socketPath, `${service}/StreamSecrets`)).status, '0');
-    },
-  );
+  test(`a client that names us ${what} is served`, async () => {
+    for (const method of ['StreamSecrets', 'FetchSecrets']) {
+      const path = `${service}/${method}`;
+      const answer = await rawGrpc(agent.socketPath, path, { ':authority': authority });
+      assert.equal(answer.status, '0', answer.message);
+      assert.ok(answer.bodyBytes > 0);
+    }
+  });
 }
