@@ -54,7 +54,7 @@ export class Deployment {
   static async startLikeKubeadm(): Promise<Deployment> {
     const cluster = await startCluster(2, {
       like: 'kubeadm',
-      images: ['sigil', 'envoy'],
+      images: ['sigil', 'envoy', 'kubectl', 'postgres'],
       aliases: imagesOfManifests(),
     });
     const deployment = new Deployment(cluster);
@@ -70,7 +70,7 @@ export class Deployment {
         provisioner: 'kubernetes.io/no-provisioner',
         volumeBindingMode: 'WaitForFirstConsumer',
       });
-      await deployment.#makeVolume(0, 'standard');
+      for (const index of [0, 1]) await deployment.#makeVolume(index, 'standard');
     } catch (error) {
       await cluster.stop();
       throw error;
@@ -254,6 +254,8 @@ function imagesOfManifests(): Readonly<Record<string, string>> {
   const read = (path: string) => readFileSync(file(`../../manifests/${path}`), 'utf8');
   const version = /newTag: (.+)/.exec(read('base/kustomization.yaml'))?.[1] ?? '';
   const envoy = /newTag: .+(@sha256:.+)/.exec(read('example/kustomization.yaml'))?.[1] ?? '';
+  const kubectl =
+    /kubectl,?\s+newTag: ([^\s,]+)/.exec(read('overlays/hardened/kustomization.yaml'))?.[1] ?? '';
   const sigil = [
     `sigil.invalid/sigil-server:${version}`,
     `sigil.invalid/sigil-agent:${version}`,
@@ -270,6 +272,7 @@ function imagesOfManifests(): Readonly<Record<string, string>> {
           : 'localhost/sigil-agent:test',
       ]),
     ),
+    [`registry.k8s.io/kubectl:${kubectl}`]: 'localhost/kubectl:test',
     [`docker.io/envoyproxy/envoy${envoy}`]: 'localhost/envoy:test',
   };
 }

@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import type { Finding } from '../../common/catalog/finding.ts';
+import { readPage } from '../local/harness/page.ts';
 import { eventually, when } from '../local/harness/poll.ts';
 import { reasonToSkip } from './cluster/cluster.ts';
 import { agentSays, Deployment } from './deployment.ts';
 import { bindRule } from './follow-fix.ts';
-import { commandsOf, tableOf } from './page.ts';
 
+const { commandsOf, tableOf } = readPage('docs/kubernetes.md');
 const introduced = {
   server: 'spiffe://example.org/ns/sigil-example/sa/orders',
   caller: 'spiffe://example.org/ns/sigil-example/sa/web',
@@ -25,7 +26,7 @@ suite('Sigil on a cluster as kubeadm leaves it', { skip, timeout: 1_200_000 }, (
   test('the commands of the page install Sigil and two services that speak mTLS at the level restricted', async (t) => {
     const [load = '', install = '', example = '', ...more] = commandsOf('Install');
     assert.match(load, /^bash scripts\/load-images\.sh kind\n$/, 'the images are there already');
-    assert.equal(more.length, 1, 'the last block is for a change of overlay');
+    assert.deepEqual(more, []);
     const startedMs = performance.now();
     await sigil.follow(install);
     const installedMs = performance.now();
@@ -140,29 +141,6 @@ suite('Sigil on a cluster as kubeadm leaves it', { skip, timeout: 1_200_000 }, (
     }
   }
 
-  test('each overlay is accepted over the running base, with the one command that the page tells', async () => {
-    const [, , , letGo = ''] = commandsOf('Install');
-    const serverUid = () =>
-      sigil.podOf('sigil', 'app.kubernetes.io/name=sigil-server', '.metadata.uid');
-    const accept = (folder: string) =>
-      sigil.follow(`kubectl apply -k manifests/${folder} --dry-run=server`);
-    const secret = 'kubectl -n sigil create secret generic sigil-pepper --from-literal=k1=0123';
-    await sigil.follow(secret);
-    await accept('overlays/existing-spire');
-    await accept('overlays/hardened');
-    for (const overlay of ['overlays/ha', 'overlays/dev']) {
-      await assert.rejects(accept(overlay), /StatefulSet[^]* updates to statefulset spec/);
-      const uid = await serverUid();
-      await sigil.follow(letGo);
-      assert.equal(await serverUid(), uid, 'the server runs on');
-      await accept(overlay);
-      await sigil.follow('kubectl apply -k manifests/base');
-      await sigil.rolledOut('sigil', 'statefulset/sigil-server');
-      assert.equal(await serverUid(), uid, 'it was taken over');
-    }
-    assert.deepEqual(await sigil.ask(), introduced);
-  });
-
   /** What `k8s check` misses, in each agent that can be asked. */
   async function missing(): Promise<readonly (readonly Finding[])[]> {
     const list = ['get', 'pods', '-l', 'app.kubernetes.io/name=sigil-agent', '-o', 'name'];
@@ -258,6 +236,48 @@ suite('Sigil on a cluster as kubeadm leaves it', { skip, timeout: 1_200_000 }, (
     await sigil.follow(remedyFor(symptom));
     await untilWell();
   });
+
+  const [letGo = '', restartAgents = ''] = commandsOf('Overlays');
+  const apply = async (folder: string) => {
+    await sigil.follow(`kubectl apply -k manifests/${folder}`);
+    await sigil.rolledOut('sigil', 'statefulset/sigil-server');
+  };
+  const createSecret = (name: string, literal: string) =>
+    sigil.kubectl('-n', 'sigil', 'create', 'secret', 'generic', name, `--from-literal=${literal}`);
+
+  test('hardened applies over the running base, and its agents enroll once the profile is bound', async () => {
+    await createSecret('sigil-pepper', `k1=${'k'.repeat(32)}`);
+    await apply('overlays/hardened');
+    await sigil.follow(
+      'kubectl -n sigil wait --for=condition=complete job/sigil-profile --timeout=5m',
+    );
+    await sigil.server('enrollment', 'profile', 'bind', '-name', 'agents', '-yes');
+    await eventually('both agents are enrolled', async () => {
+      const status = await sigil.server('agent', 'status', '-output', 'json');
+      return when(status.match(/"profile": ?"agents"/g)?.length === 2);
+    });
+    await untilWell();
+    await apply('base');
+  });
+
+  for (const overlay of ['ha', 'dev']) {
+    test(`${overlay} applies over the running base with the commands of the page, and new pods get identities`, async () => {
+      if (overlay === 'ha') {
+        await sigil.follow('kubectl apply -f integration/kubernetes/overlay/ha/postgres.yaml');
+        const text =
+          'host=postgres.database.svc dbname=sigil user=sigil password=sigil sslmode=disable';
+        await createSecret('sigil-database', `connection_string=${text}`);
+        await sigil.rolledOut('database', 'deployment/postgres');
+      }
+      await sigil.follow(letGo);
+      await apply(`overlays/${overlay}`);
+      await sigil.register();
+      await sigil.follow(restartAgents);
+      await untilWell();
+      await sigil.follow(letGo);
+      await apply('base');
+    });
+  }
 
   test('a CSI driver that goes too early keeps pods from ending; the page finds them, and it comes back', async () => {
     const [uninstall = ''] = commandsOf('Uninstall');

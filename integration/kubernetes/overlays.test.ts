@@ -20,7 +20,10 @@ suite('The overlays', { skip: reasonToSkip({ spire: true }), timeout: 1_200_000 
       ...['-n', 'spire', 'exec', 'deployment/spire-server', '--', 'spire-server', ...args],
     );
 
-  test('existing-spire: our agents attest at a SPIRE server and serve what it signs', async () => {
+  test('existing-spire, over a running base: our agents attest at a SPIRE server and serve what it signs', async () => {
+    await deployed.apply('overlay/system');
+    await deployed.rolledOut('sigil', 'daemonset/sigil-agent');
+    await deployed.kubectl('-n', 'sigil', 'delete', 'statefulset', 'sigil-server');
     await deployed.apply('overlay/existing-spire');
     await deployed.rolledOut('spire', 'deployment/spire-server');
     await deployed.rolledOut('sigil', 'daemonset/sigil-agent');

@@ -1,5 +1,5 @@
 # Agents enroll by a profile (docs/enrollment.md): only pods of the one approved DaemonSet become agents. Agents also report how they
-# are (docs/fleet.md), so make the key of the tokens for that first, 32 bytes or more:
+# are (docs/heartbeats.md), so make the key of the tokens for that first, 32 bytes or more:
 #
 #   kubectl apply -f manifests/base/namespace.yaml
 #   kubectl -n sigil create secret generic sigil-pepper --from-literal=k1="$(openssl rand -base64 48)"

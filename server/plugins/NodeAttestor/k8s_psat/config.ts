@@ -19,7 +19,7 @@ const cluster = z.looseObject({
    * ask with at the start whether the API server takes it for its own. Empty: the server's own is used.
    */
   probe_token_path: z.string().default(''),
-  /** Ours, in place of `kube_config_file`: a credential that can be replaced, see docs/fleet.md. */
+  /** Ours, in place of `kube_config_file`: a credential that can be replaced, see docs/kubeconfigs.md. */
   reviewer: z
     .strictObject({
       current_path: z.string().min(1, 'must be the path of a kubeconfig file'),

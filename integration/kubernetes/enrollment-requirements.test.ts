@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-const root = new URL('..', import.meta.url).pathname;
+const root = new URL('../..', import.meta.url).pathname;
 const text = readFileSync(new URL('enrollment-requirements.md', import.meta.url), 'utf8');
 const numbers = [...text.matchAll(/^\| ((?:ENR|SA)-\d+) +\| \S/gm)].map(
   ([, number]) => number ?? '',

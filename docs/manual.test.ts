@@ -1,0 +1,173 @@
+// Holds every link, path, command, configuration and metric of the manual to the code.
+import assert from 'node:assert/strict';
+import { existsSync, globSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+import { findBuiltIn as findAgentPlugin } from '../agent/catalog/built-ins.ts';
+import { loadCommands as loadAgentCommands } from '../agent/cli/commands.ts';
+import { agentFileSchema } from '../agent/config-schema.ts';
+import { dataOf } from '../common/catalog/prepare-plugins.ts';
+import { FaultReport } from '../common/config/config-error.ts';
+import { decode } from '../common/config/decode.ts';
+import { readConfig } from '../common/config/load-config.ts';
+import { decodePlugins } from '../common/config/plugins.ts';
+import { findBuiltIn as findServerPlugin } from '../server/catalog/built-ins.ts';
+import { loadCommands as loadServerCommands } from '../server/cli/commands.ts';
+import { serverFileSchema } from '../server/config-schema.ts';
+
+const root = join(import.meta.dirname, '..');
+const read = (path: string) => readFileSync(join(root, path), 'utf8');
+const exists = (path: string) => existsSync(join(root, path));
+const pages = globSync(['*.md', 'docs/**/*.md'], { cwd: root });
+const sources = globSync('{agent,server,sds,common,envoy}/**/*.ts', { cwd: root }).filter(
+  (path) => !path.endsWith('.test.ts'),
+);
+
+/** The first group of each match, with its file. A pattern that finds nothing would check nothing. */
+function find(pattern: RegExp, files = pages) {
+  const found = files.flatMap((file) =>
+    [...read(file).replaceAll('\\\n', '').matchAll(pattern)].map(([, text = '']) => ({
+      file,
+      text,
+    })),
+  );
+  assert.notEqual(found.length, 0, String(pattern));
+  return found;
+}
+
+test('every link leads to a file, and to a heading of it', () => {
+  const slug = (heading: string) =>
+    heading
+      .toLowerCase()
+      .replaceAll(/[^\w -]/g, '')
+      .replaceAll(' ', '-');
+  const broken = find(/\]\((?!https?:)([^)]+)\)/g).filter(({ file, text }) => {
+    const [name = '', anchor] = text.split('#');
+    const path = name === '' ? file : join(dirname(file), name);
+    if (!exists(path) || anchor === undefined) return !exists(path);
+    return !find(/^#+ (.+)$/gm, [path]).some((heading) => slug(heading.text) === anchor);
+  });
+  assert.deepEqual(broken, []);
+});
+
+test('the README links every page', () => {
+  const readme = read('README.md');
+  assert.deepEqual(
+    globSync('docs/*.md', { cwd: root }).filter((page) => !readme.includes(`(${page})`)),
+    [],
+  );
+});
+
+test('every path that a page names exists, and every page that code or configuration names', () => {
+  const folders = globSync('*/', { cwd: root }).join('|');
+  const configurations = globSync(['docs/configuration/*', 'manifests/**/*.{yaml,conf}'], {
+    cwd: root,
+  });
+  const named = [
+    ...find(new RegExp(`[\` ]((?:${folders})/[\\w./-]*\\w)[\`\\s]`, 'g')),
+    ...find(/\b(docs\/[\w/-]+\.md)/g, [...sources, ...configurations]),
+  ];
+  assert.deepEqual(
+    named.filter(({ text }) => !exists(text)),
+    [],
+  );
+});
+
+test('every npm script exists, and every dependency has its line', () => {
+  const manifest = JSON.parse(read('package.json')) as Record<
+    'scripts' | 'dependencies' | 'devDependencies',
+    object
+  >;
+  assert.deepEqual(
+    find(/npm run (?:-s )?([\w:-]+)/g).filter(({ text }) => !(text in manifest.scripts)),
+    [],
+  );
+  const page = read('docs/adr/0002-dependencies.md');
+  const packages = Object.keys({ ...manifest.dependencies, ...manifest.devDependencies });
+  assert.deepEqual(
+    packages.filter((name) => !name.startsWith('@types/') && !page.includes(`\`${name}\``)),
+    [],
+  );
+});
+
+for (const [program, load] of Object.entries({
+  agent: loadAgentCommands,
+  server: loadServerCommands,
+})) {
+  test(`every command of the ${program} exists, with its flags`, async () => {
+    const commands = await load(undefined, process);
+    const lines = find(new RegExp(`(?<![/\\w])sigil-${program} ([a-z][^\`\\n|;>(]*)`, 'g'));
+    const unknown = lines.filter(({ text }) => {
+      const flags = [...text.matchAll(/ -([\w-]+)/g)].map(([, flag = '']) => flag);
+      const words = text.replace(/ -.*/, '').trim().split(' ');
+      return !commands.some(
+        (command) =>
+          command.path.every((word, at) => words[at] === word) &&
+          words.length <= command.path.length + (command.operand === undefined ? 0 : 1) &&
+          flags.every((flag) => flag in command.flags),
+      );
+    });
+    assert.deepEqual(unknown, []);
+  });
+}
+
+test('every configuration is accepted by the schema of its program or plugin', async () => {
+  for (const { file: source, text } of find(/^```hcl\n([^]*?)^```$/gm)) {
+    const isAgent = text.startsWith('agent') || source.includes('/agent_');
+    const tree = readConfig(/^[A-Z]/.test(text) ? `plugins {\n${text}}` : text, { source });
+    decode(tree, isAgent ? agentFileSchema : serverFileSchema);
+    if (!text.includes('plugin_data')) continue;
+    const report = new FaultReport(source);
+    for (const block of decodePlugins(tree, report).filter((one) => !one.plugin_cmd)) {
+      const load = (isAgent ? findAgentPlugin : findServerPlugin)(block.type, block.name);
+      decode(dataOf(block), (await load!()).config, { source });
+    }
+    report.end();
+  }
+});
+
+test('every key in the table of a plugin is one that its code knows', () => {
+  const code = sources
+    .filter((path) => /plugins|datastore/.test(path))
+    .map(read)
+    .join('\n');
+  const cells = find(/^\| (`[a-z_`, ]+`) +\|/gm, globSync('docs/plugins/*.md', { cwd: root }));
+  const keys = cells.flatMap(({ text }) => text.match(/\w+_\w+/g) ?? []);
+  assert.deepEqual(
+    keys.filter((key) => !new RegExp(`\\b${key}\\b`).test(code)),
+    [],
+  );
+});
+
+const metricsOf = (folders: RegExp) =>
+  find(
+    /(?:\b(?:counter|gauge|histogram)\(\s*'|\(\s*'(?=sds_))([\w.]+)'/g,
+    sources.filter((path) => folders.test(path)),
+  ).map(({ text }) => text.replaceAll('.', '_'));
+
+test('the page of metrics has each metric that the code names, and no other', () => {
+  const registered = metricsOf(/./);
+  const documented = find(/^\| (`[^|]+)\|/gm, ['docs/metrics.md'])
+    .flatMap(({ text }) => text.match(/(?<=`)[\w*]+/g) ?? [])
+    .map((name) => new RegExp(`^${name.replace('*', '.*')}$`));
+  assert.deepEqual(
+    registered.filter((name) => !documented.some((row) => row.test(name))),
+    [],
+  );
+  assert.deepEqual(
+    documented.filter((row) => !registered.some((name) => row.test(name))),
+    [],
+  );
+});
+
+test('every metric in an expression has the prefix of the program that serves it', () => {
+  const served = [
+    ...metricsOf(/^(agent|sds|common)/).map((name) => `spire_agent_${name}`),
+    ...metricsOf(/^(server|common)/).map((name) => `spire_server_${name}`),
+  ];
+  const named = find(/\b(spire_(?:agent|server)_\w+)/g);
+  assert.deepEqual(
+    named.filter(({ text }) => !served.includes(text)),
+    [],
+  );
+});

@@ -1,0 +1,22 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { projectRoot } from './project.ts';
+
+/** A page of the manual, for tests that do what it says. */
+export function readPage(path: string) {
+  const sections = readFileSync(join(projectRoot, path), 'utf8').split(/^## /m);
+  const find = (heading: string, pattern: RegExp) => {
+    const section = sections.find((each) => each.startsWith(`${heading}\n`));
+    if (section === undefined) throw new Error(`${path} has no section "${heading}"`);
+    return [...section.matchAll(pattern)].map(([, found = '']) => found);
+  };
+  return {
+    /** The commands of a section, a string for each block. */
+    commandsOf: (heading: string) => find(heading, /^ *```sh\n([^]*?)^ *```$/gm),
+    /** The rows of a section's table, without its head. */
+    tableOf: (heading: string) =>
+      find(heading, /^\|(.+)\|$/gm)
+        .slice(2)
+        .map((row) => row.split('|').map((cell) => cell.trim())),
+  };
+}
