@@ -141,7 +141,7 @@ test('every key in the table of a plugin is one that its code knows', () => {
 
 const metricsOf = (folders: RegExp) =>
   find(
-    /(?:\b(?:counter|gauge|histogram)\(\s*'|\(\s*'(?=sds_))([\w.]+)'/g,
+    /\b(?:counter|gauge|histogram|level)\(\s*'([\w.]+)'/g,
     sources.filter((path) => folders.test(path)),
   ).map(({ text }) => text.replaceAll('.', '_'));
 
