@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { test, type TestContext } from 'node:test';
 import { systemClock } from '../common/clock/clock.ts';
 import { hasCode, SpiffeError } from '../common/errors/spiffe-error.ts';
@@ -31,6 +33,8 @@ interface Changes {
   readonly env?: Readonly<Record<string, string>>;
   readonly attestors?: (own: readonly WorkloadAttestor[]) => readonly WorkloadAttestor[];
   readonly log?: Logger;
+  /** The plugins start when this has resolved. */
+  readonly beforePlugins?: () => Promise<void>;
 }
 
 interface World {
@@ -108,7 +112,7 @@ function configOf(world: {
 
 async function startFrom(
   path: string,
-  { attestors = (own) => own, env = {}, log = silentLogger }: Changes = {},
+  { attestors = (own) => own, beforePlugins, env = {}, log = silentLogger }: Changes = {},
 ): Promise<RunningAgent> {
   const config = loadAgentConfig({ path });
   const prepared = await prepareAgentPlugins(config.plugins);
@@ -116,6 +120,7 @@ async function startFrom(
     plugins: {
       ...prepared,
       async create(host) {
+        await beforePlugins?.();
         const plugins = await prepared.create(host);
         return { ...plugins, workloadAttestors: attestors(plugins.workloadAttestors) };
       },
@@ -385,6 +390,46 @@ test(
       if (names.length >= 2) break;
     }
     assert.deepEqual(names.sort(), ['ROOTCA', 'default']);
+    stream.cancel();
+  },
+);
+
+test(
+  'an SDS stream that opens while a slow plugin starts is held, then answered',
+  { timeout: 20_000 },
+  async (t) => {
+    const { server, socket, start } = await createWorld(t);
+    server.entries = [{ id: 'a', path: '/web', selectors: [mine] }];
+    // A relay shows when the first bytes of the client have reached the agent's socket.
+    const arrived = Promise.withResolvers<undefined>();
+    const relay = createServer((client) => {
+      const agent = connect(socket);
+      pipeline(client, agent, client, () => undefined);
+      client.once('data', () => agent.write('', () => arrived.resolve(undefined)));
+    }).listen(`${socket}.relay`);
+    t.after(() => relay.close());
+    const bound = Promise.withResolvers<undefined>();
+    const started = start({
+      beforePlugins: () => {
+        bound.resolve(undefined);
+        return arrived.promise;
+      },
+    });
+    await bound.promise;
+    const channel = dialUnix(`${socket}.relay`);
+    t.after(() => channel.close());
+    const stream = channel.open(secretDiscoveryService.StreamSecrets);
+    await stream.send({
+      node: { id: 'envoy' },
+      resource_names: ['default'],
+      type_url: 'type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.Secret',
+    });
+    await started;
+    const { resources } = await next(stream);
+    assert.deepEqual(
+      resources.map(({ value }) => Secret.decode(value).name),
+      ['default'],
+    );
     stream.cancel();
   },
 );

@@ -1,12 +1,12 @@
 import { dialServer } from './client/dial.ts';
-import { serveUnix } from './endpoints/serve-unix.ts';
+import { bindUnix } from './endpoints/bind-unix.ts';
 import type { AgentData } from './storage/agent-data.ts';
 import { lockDirectory } from './storage/lock.ts';
 import { Storage } from './storage/storage.ts';
 
 /** Where the agent touches the world outside of its process; a simulation puts its own world there. */
 export interface AgentEdges {
-  readonly serveUnix: typeof serveUnix;
+  readonly bindUnix: typeof bindUnix;
   readonly dialServer: typeof dialServer;
   readonly lockDirectory: (directory: string) => Promise<{ release(): Promise<void> }>;
   /** What an earlier run left, and where changes of it are kept. */
@@ -20,7 +20,7 @@ export interface AgentStorage {
 }
 
 export const realEdges: AgentEdges = {
-  serveUnix,
+  bindUnix,
   dialServer,
   lockDirectory,
   openStorage: (directory) => Storage.open(directory),

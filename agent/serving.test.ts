@@ -10,7 +10,6 @@ function createServing() {
   const serving = new Serving({
     clock,
     isSynced: () => world.synced,
-    onWithdrawn: () => undefined,
   });
   return { clock, serving, world };
 }

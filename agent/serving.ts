@@ -6,14 +6,13 @@ interface ServingOptions {
   readonly clock: Clock;
   /** True after the first good sync. */
   readonly isSynced: () => boolean;
-  /** Called when identities may no longer be served. */
-  readonly onWithdrawn: (error: SpiffeError) => void;
 }
 
 /** Whether the agent may serve identities now, and if not, why. */
 export class Serving {
   readonly #options: ServingOptions;
   #state: AgentState = { kind: 'attesting' };
+  readonly #withdrawalListeners: ((error: SpiffeError) => void)[] = [];
   #waiters: (() => void)[] = [];
 
   constructor(options: ServingOptions) {
@@ -53,10 +52,17 @@ export class Serving {
     }
   }
 
-  /** Hears of the agent's standing with its server. */
+  /** Calls `listener` each time the server withdraws this agent. */
+  onWithdrawn(listener: (error: SpiffeError) => void): void {
+    this.#withdrawalListeners.push(listener);
+  }
+
+  /** Records the agent's standing with its server. */
   enter(state: AgentState): void {
     this.#state = state;
-    if (state.kind === 'withdrawn') this.#options.onWithdrawn(this.reason());
+    if (state.kind === 'withdrawn') {
+      for (const listener of this.#withdrawalListeners) listener(this.reason());
+    }
     this.wake();
   }
 

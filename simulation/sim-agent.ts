@@ -125,10 +125,12 @@ export class SimAgent {
       pid: 1,
       logLevel: { level: () => 'info', setLevel: () => undefined, reset: () => undefined },
       edges: {
-        serveUnix: (_at, methods, { interceptors }) => {
-          if (isAlive()) this.socket = { methods: byPath(methods), interceptors };
-          return Promise.resolve();
-        },
+        bindUnix: (_at, { interceptors }) =>
+          Promise.resolve({
+            serve: (methods) => {
+              if (isAlive()) this.socket = { methods: byPath(methods), interceptors };
+            },
+          }),
         lockDirectory: () => Promise.resolve({ release: () => Promise.resolve() }),
         dialServer: this.#network.dialerOf(this.cable, isAlive),
         openStorage: () => ({

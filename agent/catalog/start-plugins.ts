@@ -1,7 +1,8 @@
 import { PluginRuntime, type RuntimeParts } from '../../common/catalog/plugin-runtime.ts';
+import type { RuntimeHost } from '../../common/catalog/prepare-plugins.ts';
 import type { AgentConfig } from '../config.ts';
-import type { AgentPluginHost } from './built-ins.ts';
-import type { AgentPlugins, PreparedPlugins } from './catalog.ts';
+import type { AgentContext } from '../context.ts';
+import type { AgentPlugins } from './catalog.ts';
 
 /** What external plugins live in; the agent offers them SPIRE's one host service. */
 export function createPluginRuntime(
@@ -14,19 +15,23 @@ export function createPluginRuntime(
   });
 }
 
-/** Starts the plugins, with what they share. */
-export async function startPlugins(
-  plugins: PreparedPlugins,
-  { joinToken, trustDomain }: Pick<AgentConfig, 'joinToken' | 'trustDomain'>,
-  host: Omit<AgentPluginHost, 'joinToken' | 'names' | 'trustDomain'>,
-): Promise<AgentPlugins> {
+/** Starts the plugins; they stop with the lifecycle. */
+export async function startPlugins(context: AgentContext): Promise<AgentPlugins & RuntimeHost> {
+  const { clock, config, env, lifecycle, log, metrics, procPath } = context;
+  const runtime = createPluginRuntime(config, context);
+  lifecycle.defer('plugins', () => runtime.stop());
   const { createAccountNames } = await import('./account-names.ts');
-  const { clock, log } = host;
-  return plugins.create({
-    ...host,
-    trustDomain,
-    joinToken,
+  const plugins = await context.plugins.create({
+    runtime,
+    env,
+    procPath,
+    clock,
+    metrics,
+    signal: lifecycle.signal,
+    trustDomain: config.trustDomain,
+    joinToken: config.joinToken,
     names: createAccountNames({ clock }),
     log: log.child({ subsystem_name: 'catalog' }),
   });
+  return { ...plugins, runtime };
 }

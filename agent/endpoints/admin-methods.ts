@@ -1,47 +1,45 @@
 import { existsSync } from 'node:fs';
-import type { Logger } from '../../common/log/logger.ts';
 import type { ServedMethod } from '../../common/rpc/contract.ts';
-import type { StreamRegistry } from '../../sds/registry.ts';
-import type { Callers } from '../callers/callers.ts';
-import type { Manager } from '../manager/manager.ts';
+import type { AgentContext } from '../context.ts';
 import { readProcess } from '../pods/process-cgroup.ts';
-import type { JwtSvids } from '../manager/jwt-svids.ts';
-import { createDelegatedIdentity, type DelegatedIdentityOptions } from './delegated-identity.ts';
-import { createAdminMethods, type AdminOptions } from './admin.ts';
+import type { Identities } from '../rooms/identities.ts';
+import type { Workloads } from '../rooms/workloads.ts';
+import { createAdminMethods } from './admin.ts';
+import { createDelegatedIdentity } from './delegated-identity.ts';
+import { createOperatorMethods } from './operator.ts';
 import { RefusalLog } from './refusal-log.ts';
-import { createOperatorMethods, type OperatorOptions } from './operator.ts';
-
-interface AdminParts
-  extends
-    Pick<AdminOptions, 'clock' | 'logLevel'>,
-    Pick<DelegatedIdentityOptions, 'authorizedDelegates' | 'metrics'>,
-    Pick<OperatorOptions, 'version' | 'sds' | 'serving' | 'horizons'> {
-  readonly attest: OperatorOptions['subjects']['attest'];
-  readonly callers: Callers;
-  /** Of the Delegated Identity API. */
-  readonly log: Logger;
-  readonly jwtSvids: JwtSvids;
-  readonly manager: Manager;
-  readonly streams: StreamRegistry;
-  readonly procPath: string;
-  readonly explainer: OperatorOptions['subjects']['explainer'];
-}
 
 /** SPIRE's admin APIs and our operator API. */
-export function adminMethods(parts: AdminParts): readonly ServedMethod[] {
-  const { attest, callers, clock, explainer, jwtSvids, manager, procPath } = parts;
-  const streams = () => parts.streams.list();
+export function adminMethods(
+  context: AgentContext,
+  { horizons, jwtSvids, manager }: Identities,
+  workloads: Workloads,
+): readonly ServedMethod[] {
+  const { clock, config, logLevel, metrics, procPath, version } = context;
+  const { attest, callers, explainer, serving } = workloads;
+  const log = context.log.child({ subsystem_name: 'delegated_identity_api' });
+  const streams = () => workloads.streams.list();
   return [
-    ...createAdminMethods(parts),
+    ...createAdminMethods({ clock, jwtSvids, logLevel, manager, serving }),
     ...createDelegatedIdentity({
-      ...parts,
-      refusals: new RefusalLog(parts.clock, parts.log),
+      authorizedDelegates: config.authorizedDelegates,
+      attest,
+      manager,
+      clock,
+      metrics,
+      refusals: new RefusalLog(clock, log),
       findCaller: (peer) => callers.find(peer),
       startTimeOf: (pid) => readProcess(procPath, pid).startTime,
       fetchJwtSvid: (entry, audience) => jwtSvids.fetch(entry, audience),
     }),
     ...createOperatorMethods({
-      ...parts,
+      version,
+      sds: config.sds,
+      serving,
+      jwtSvids,
+      manager,
+      horizons,
+      clock,
       streams,
       subjects: {
         attest,

@@ -9,7 +9,7 @@ import type { ManagerStatus } from '../manager/manager.ts';
 import type { AgentState } from '../svid/keeper.ts';
 import { parseCertificate } from '../../common/x509/certificate.ts';
 
-export interface AdminOptions {
+interface AdminOptions {
   readonly clock: Clock;
   readonly jwtSvids: { readonly size: number };
   readonly manager: { readonly status: ManagerStatus };

@@ -1,22 +1,15 @@
 import { messageOf } from '../../common/errors/spiffe-error.ts';
+import type { CheckState } from '../../common/http/health.ts';
 import type { ManagerStatus } from '../manager/manager.ts';
 import type { Serving } from '../serving.ts';
 import type { VisibleCallers } from './visible-callers.ts';
 
-export interface AgentHealth {
-  /** The agent answers; nothing outside can make it unwell. */
-  readonly live: boolean;
-  /** It is attested and has synchronized. */
-  readonly ready: boolean;
-  readonly readyDetails?: Readonly<Record<string, unknown>>;
-}
-
-/** What the health listener shows of the agent. */
+/** An agent is always live, and ready once it is attested and has synchronized. */
 export function agentHealth(
   serving: Serving,
   { lastSyncError, lastSyncMs }: ManagerStatus,
   visible: VisibleCallers,
-): AgentHealth {
+): CheckState {
   const ready = serving.isReady && visible.fault === undefined;
   return {
     live: true,

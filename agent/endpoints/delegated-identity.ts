@@ -26,7 +26,7 @@ interface Delegate {
   views(signal: AbortSignal): AsyncIterable<IdentityView>;
 }
 
-export interface DelegatedIdentityOptions extends SubjectSources {
+interface DelegatedIdentityOptions extends SubjectSources {
   /** SPIFFE IDs of which a caller must have one. */
   readonly authorizedDelegates: readonly SpiffeId[];
   readonly findCaller: (peer: Peer) => Promise<Delegate>;

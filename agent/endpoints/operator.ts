@@ -21,7 +21,7 @@ import {
   timestampOf,
 } from './operator-messages.ts';
 
-export interface OperatorOptions {
+interface OperatorOptions {
   readonly version: string;
   readonly clock: Clock;
   readonly sds: SdsConfig;

@@ -1,15 +1,9 @@
-import type { Clock } from '../../common/clock/clock.ts';
-import type { Logger } from '../../common/log/logger.ts';
 import type { ServedMethod } from '../../common/rpc/contract.ts';
 import { createReflection } from '../../common/rpc/server/reflection.ts';
-import type { Metrics } from '../../common/telemetry/metrics.ts';
-import type { StreamRegistry } from '../../sds/registry.ts';
 import { createSdsService } from '../../sds/service.ts';
-import type { Callers } from '../callers/callers.ts';
-import type { AgentConfig } from '../config.ts';
-import type { JwtSvids } from '../manager/jwt-svids.ts';
-import type { Manager } from '../manager/manager.ts';
-import type { Serving } from '../serving.ts';
+import type { AgentContext } from '../context.ts';
+import type { Identities } from '../rooms/identities.ts';
+import type { Workloads } from '../rooms/workloads.ts';
 import { createHealthService } from './health.ts';
 import { MethodLimits } from './method-limits.ts';
 import { RefusalLog } from './refusal-log.ts';
@@ -17,34 +11,26 @@ import { createWitMethods } from './unimplemented.ts';
 import { createWorkloadJwt } from './workload-jwt.ts';
 import { createWorkloadX509 } from './workload-x509.ts';
 
-interface PublicParts {
-  readonly callers: Callers;
-  readonly jwtSvids: JwtSvids;
-  readonly manager: Manager;
-  readonly serving: Serving;
-  readonly streams: StreamRegistry;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly metrics: Metrics;
-  /** The agent's own process. */
-  readonly pid: number;
-  readonly version: string;
-}
-
-/** What workloads and their Envoys may call; nothing when both APIs are switched off. */
-export function publicMethods(config: AgentConfig, parts: PublicParts): readonly ServedMethod[] {
-  if (!config.serveWorkloadApi && !config.serveSds) return [];
+/** What workloads and their Envoys may call. */
+export function publicMethods(
+  context: AgentContext,
+  identities: Identities,
+  workloads: Workloads,
+): readonly ServedMethod[] {
+  const { config } = context;
+  const endpoints = { ...context, log: context.log.child({ subsystem_name: 'endpoints' }) };
   const methods = [
-    ...createHealthService(parts.serving),
-    ...(config.serveWorkloadApi ? workloadMethods(config, parts) : []),
-    ...(config.serveSds ? sdsMethods(config, parts) : []),
+    ...createHealthService(workloads.serving),
+    ...(config.serveWorkloadApi ? workloadMethods(endpoints, identities, workloads) : []),
+    ...(config.serveSds ? sdsMethods(endpoints, workloads) : []),
   ];
   return [...methods, ...createReflection(methods)];
 }
 
 function workloadMethods(
-  config: AgentConfig,
-  { callers, clock, jwtSvids, log, manager, metrics, pid }: PublicParts,
+  { clock, config, log, metrics, pid }: AgentContext,
+  { jwtSvids, manager }: Identities,
+  { callers }: Workloads,
 ): readonly ServedMethod[] {
   const shared = {
     findCaller: callers.find.bind(callers),
@@ -70,8 +56,8 @@ function workloadMethods(
 }
 
 function sdsMethods(
-  config: AgentConfig,
-  { callers, clock, log, metrics, pid, serving, streams, version }: PublicParts,
+  { clock, config, log, metrics, pid, version }: AgentContext,
+  { callers, serving, streams }: Workloads,
 ): readonly ServedMethod[] {
   return createSdsService({
     sourceFor: async (peer, signal) => {

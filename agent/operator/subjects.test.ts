@@ -31,7 +31,7 @@ const sources: SubjectSources = {
     { pid: 5, names: [{ name: 'ROOTCA' }] },
   ],
   processExists: (pid) => pid !== 404,
-  explainer: () => undefined,
+  explainer: undefined,
   clock: new FakeClock(),
 };
 
@@ -86,7 +86,7 @@ test('a pod is each of its containers: the first process is attested, the others
     return { selectors: two, failed: [] };
   };
   const pod = { kind: 'pod', namespace: 'shop', name: 'web' } as const;
-  const withPods = { ...sources, attest, explainer: () => explainer };
+  const withPods = { ...sources, attest, explainer };
   const found = await findSubjects(pod, withPods, signal);
   assert.deepEqual(asked, [4]);
   assert.deepEqual(
@@ -112,11 +112,7 @@ test('a pod is each of its containers: the first process is attested, the others
 });
 
 test('a process that ends while it is explained has no trace', async () => {
-  const [found] = await findSubjects(
-    { kind: 'pid', pid: 8 },
-    { ...sources, explainer: () => explainer },
-    signal,
-  );
+  const [found] = await findSubjects({ kind: 'pid', pid: 8 }, { ...sources, explainer }, signal);
   assert.deepEqual([found?.pids, found?.trace], [[8], undefined]);
 });
 
@@ -151,7 +147,7 @@ test('who is not there is not found', async () => {
       /there is no pod "shop\/gone" on the node of this agent/,
     ],
   ] as const;
-  const withPods = { ...sources, explainer: () => explainer };
+  const withPods = { ...sources, explainer };
   for (const [target, message] of rows) {
     await assert.rejects(findSubjects(target, withPods, signal), (error) => {
       assert.ok(hasCode(error, 'NOT_FOUND'));

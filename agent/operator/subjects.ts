@@ -31,7 +31,7 @@ export interface SubjectSources {
   }[];
   readonly processExists: (pid: number) => boolean;
   /** Undefined unless an attestor knows pods. */
-  readonly explainer: () => PodExplainer | undefined;
+  readonly explainer: PodExplainer | undefined;
   readonly clock: Pick<Clock, 'monotonic'>;
 }
 
@@ -87,7 +87,7 @@ async function attested(
     view: sources.look(selectors),
     asked: askedBy(pids, sources),
     attestedInMs: clock.monotonic() - startedMs,
-    trace: traceOf(pid, explainer()),
+    trace: traceOf(pid, explainer),
   };
 }
 
@@ -107,7 +107,7 @@ async function ofPod(
   sources: SubjectSources,
   signal: AbortSignal,
 ): Promise<readonly Subject[]> {
-  const explainer = sources.explainer();
+  const { explainer } = sources;
   if (explainer === undefined) {
     const message = 'no workload attestor of this agent knows pods: ask about a process instead';
     throw new SpiffeError('FAILED_PRECONDITION', message);

@@ -12,6 +12,7 @@ import { affordableConnections } from './affordable-connections.ts';
 import { limitCalls } from './call-limits.ts';
 import { ConnectionRefused, Connections } from './connections.ts';
 import { HandshakeBudget } from './handshake-budget.ts';
+import { holdConnections } from './hold-connections.ts';
 import { awaitPreface } from './preface.ts';
 import type { CallObserver, ServedCall } from './served-call.ts';
 import { boundAddress, listenOnTls, type TlsListenOptions } from './tls-listener.ts';
@@ -19,7 +20,8 @@ import { listenOnUnixSocket, type UnixListenOptions } from './unix-listener.ts';
 import { UnreadAnswers } from './unread-answers.ts';
 
 export interface RpcServerOptions {
-  readonly methods: readonly ServedMethod[];
+  /** With a promise the server can listen at once; connections wait for the methods. */
+  readonly methods: readonly ServedMethod[] | Promise<readonly ServedMethod[]>;
   readonly interceptors?: readonly Interceptor[];
   readonly limits?: Partial<RpcLimits>;
   readonly log: Logger;
@@ -76,16 +78,19 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
   const preface = { clock: options.clock, timeoutMs: limits.prefaceMs, signal: closing.signal };
 
   /** Returns the function that serves a connection once its peer is known. */
-  const transport = (kind: 'unix' | 'tls', maxConnectionAgeMs: number) => {
+  const serveWith = (
+    methods: readonly ServedMethod[],
+    kind: 'unix' | 'tls',
+    maxConnectionAgeMs: number,
+  ) => {
     const create = (maxStreams: number, http2Limits: Partial<Http2Limits> = {}) => {
       const maxStreamsPerConnection = Math.min(limits.maxStreamsPerConnection, maxStreams);
       const ofThese = { ...limits, maxStreamsPerConnection };
-      const { methods, metrics } = options;
       return createHttp2Server({
         methods,
         host,
         limits: ofThese,
-        metrics,
+        metrics: options.metrics,
         http2Limits: { ...options.http2Limits, ageMs: maxConnectionAgeMs, ...http2Limits },
       });
     };
@@ -103,6 +108,17 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
         else connections.refuse(socket, kind, new ConnectionRefused(fault));
       });
     };
+  };
+
+  const transport = (kind: 'unix' | 'tls', maxConnectionAgeMs: number) => {
+    const { clock, methods } = options;
+    if (!(methods instanceof Promise)) return serveWith(methods, kind, maxConnectionAgeMs);
+    const ready = methods.then((known) => serveWith(known, kind, maxConnectionAgeMs));
+    return holdConnections(ready, {
+      clock,
+      signal: closing.signal,
+      refuse: (socket, reason) => connections.refuse(socket, kind, new ConnectionRefused(reason)),
+    });
   };
 
   return {

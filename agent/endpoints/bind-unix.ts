@@ -14,7 +14,7 @@ interface UnixSocket {
   readonly trackPeers: PeerTracker;
 }
 
-export interface SocketHost {
+interface SocketHost {
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics: Metrics;
@@ -22,12 +22,17 @@ export interface SocketHost {
   readonly lifecycle: Lifecycle;
 }
 
-/** Serves methods on a Unix socket until the lifecycle ends. Throws when the socket cannot be had. */
-export async function serveUnix(
+/** A socket that accepts connections; their calls wait until `serve` is called. */
+export interface BoundSocket {
+  serve(methods: readonly ServedMethod[]): void;
+}
+
+/** Listens on a Unix socket until the lifecycle ends. Throws when the path cannot be bound. */
+export async function bindUnix(
   { limits, mode, path, trackPeers }: UnixSocket,
-  methods: readonly ServedMethod[],
   { clock, interceptors, lifecycle, log, metrics }: SocketHost,
-): Promise<void> {
+): Promise<BoundSocket> {
+  const { promise: methods, resolve: serve } = Promise.withResolvers<readonly ServedMethod[]>();
   const server = createRpcServer({
     methods,
     interceptors,
@@ -46,6 +51,7 @@ export async function serveUnix(
   });
   await server.listenUnix({ path, mode, trackPeers });
   lifecycle.defer(`socket ${path}`, () => server.close({ graceMs: shutdownGraceMs }));
+  return { serve };
 }
 
 const shutdownGraceMs = 1_000;

@@ -1,0 +1,59 @@
+import type { Clock } from '../common/clock/clock.ts';
+import type { Environment } from '../common/config/expand-env.ts';
+import { runLoop, type Lifecycle } from '../common/lifecycle/lifecycle.ts';
+import type { Logger } from '../common/log/logger.ts';
+import { noMetrics, type Metrics } from '../common/telemetry/metrics.ts';
+import type { PreparedPlugins } from './catalog/catalog.ts';
+import type { AgentConfig } from './config.ts';
+import { realEdges, type AgentEdges } from './edges.ts';
+import { SpireMetrics } from './telemetry/spire-metrics.ts';
+
+/** What the process gives to an agent. */
+export interface AgentHost {
+  readonly plugins: PreparedPlugins;
+  readonly log: Logger;
+  readonly clock: Clock;
+  readonly metrics: Metrics;
+  readonly env: Environment;
+  readonly version: string;
+  /** Aborted when the agent is told to end, also while it still starts. */
+  readonly ending?: AbortSignal;
+  /** The agent's own process. */
+  readonly pid: number;
+  readonly logLevel: { level(): string; setLevel(level: string): void; reset(): void };
+  /** Replaces sockets, server and data directory in a simulation. */
+  readonly edges?: AgentEdges;
+}
+
+/** The surroundings that all parts share. A part that needs another part takes it as an argument. */
+export interface AgentContext extends AgentHost {
+  readonly config: AgentConfig;
+  readonly lifecycle: Lifecycle;
+  readonly edges: AgentEdges;
+  readonly spire: SpireMetrics;
+  /** Where the node's /proc is mounted. */
+  readonly procPath: string;
+  /** Runs a loop until the agent stops; a loop that throws is logged. */
+  readonly run: (loop: { run(signal: AbortSignal): Promise<void> }) => void;
+}
+
+/** Fills in the defaults of the host; opens nothing. */
+export function createContext(
+  config: AgentConfig,
+  host: AgentHost,
+  lifecycle: Lifecycle,
+): AgentContext {
+  const { clock, edges = realEdges, env, log, version } = host;
+  const { signal } = lifecycle;
+  const metrics = config.telemetry.SpireMetricNames ? host.metrics : noMetrics;
+  const failed = (error: unknown) => log.error('Agent loop ended unexpectedly', { error });
+  return {
+    ...host,
+    config,
+    lifecycle,
+    edges,
+    spire: new SpireMetrics({ metrics, clock, version, trustDomain: config.trustDomain }),
+    procPath: env['HOST_PROC'] ?? '/proc',
+    run: (loop) => runLoop(signal, failed, () => loop.run(signal)),
+  };
+}
