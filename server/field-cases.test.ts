@@ -138,6 +138,22 @@ test('each item of a batch has its own status, and a duplicate comes with what i
   );
 });
 
+test('an entry that names a selector or a DNS name twice is not created', async (t) => {
+  const { server } = await setUp(t);
+  const selector = { type: 'unix', value: 'uid:1' };
+  const results = await create(server, [
+    entryFor('a', { selectors: [selector, selector] }),
+    entryFor('b', { dns_names: ['b.test', 'b.test'] }),
+  ]);
+  assert.deepEqual(
+    results.map(({ status, entry }) => [status?.code, status?.message, entry]),
+    [
+      [code.alreadyExists, 'failed to create entry: selector "unix:uid:1" is named twice', null],
+      [code.alreadyExists, 'failed to create entry: DNS name "b.test" is named twice', null],
+    ],
+  );
+});
+
 test('a hundred SVIDs minted at once while lists are masked all have every DNS name', async (t) => {
   const { server, agent } = await setUp(t);
   const dns_names = ['*.a.test', 'b.test', 'xn--bcher-kva.test'];

@@ -93,7 +93,9 @@ async function apply(client: RpcClient, plan: EntryPlan): Promise<EntryPlan> {
   const created: EntryMessage[] = [];
   const faults = [
     ...(await inBatches(plan.create, 'create', async (entries) => {
-      const answer = await client.call(entryService.BatchCreateEntry, { entries: [...entries] });
+      const answer = await client.call(entryService.BatchCreateEntry, {
+        entries: entries.map(withoutRepeats),
+      });
       created.push(...answer.results.flatMap(({ entry }) => entry ?? []));
       return answer;
     })),
@@ -114,6 +116,15 @@ async function apply(client: RpcClient, plan: EntryPlan): Promise<EntryPlan> {
     throw new SpiffeError('FAILED_PRECONDITION', text);
   }
   return { ...plan, create: created };
+}
+
+/** A file describes sets; the server refuses a new entry that names a member twice. */
+function withoutRepeats(entry: EntryMessage): EntryMessage {
+  const selectors = new Map(entry.selectors.map((one) => [`${one.type}:${one.value}`, one]));
+  return Object.assign({}, entry, {
+    selectors: [...selectors.values()],
+    dns_names: [...new Set(entry.dns_names)],
+  });
 }
 
 async function inBatches(

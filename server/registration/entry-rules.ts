@@ -1,6 +1,6 @@
 import { SpiffeError, messageOf } from '../../common/errors/spiffe-error.ts';
 import { entryDefaults, type RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
-import { canonicalSelectors, checkSelector } from '../../common/spiffe/selector.ts';
+import { canonicalSelectors, checkSelector, selectorText } from '../../common/spiffe/selector.ts';
 import { isReserved, pathOf, trustDomainOf, type SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import { checkDnsName } from '../../common/x509/dns-name.ts';
@@ -67,6 +67,21 @@ export function completeEntry(
   const entry = { ...entryDefaults, ...rest, id: checkEntryId(id), parentId, spiffeId, selectors };
   checkTogether(entry);
   return entry;
+}
+
+/**
+ * Throws ALREADY_EXISTS, as SPIRE does, when a new entry names a selector or a DNS name twice.
+ * spire-controller-manager would not recognize the entry without the repeat, and replace it for ever.
+ */
+export function checkNoRepeats({ selectors = [], dnsNames = [] }: EntryFields): void {
+  const lists = { selector: selectors.map(selectorText), 'DNS name': dnsNames };
+  for (const [what, texts] of Object.entries(lists)) {
+    const unseen = new Set(texts);
+    const repeated = texts.find((text) => !unseen.delete(text));
+    if (repeated === undefined) continue;
+    const rule = `${what} ${JSON.stringify(repeated)} is named twice`;
+    throw new SpiffeError('ALREADY_EXISTS', `failed to create entry: ${rule}`);
+  }
 }
 
 /** The rules that look at several members. Throws INVALID_ARGUMENT. */

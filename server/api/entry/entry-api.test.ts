@@ -59,7 +59,7 @@ test('an entry goes in and comes out whole', async (t) => {
     admin: true,
     downstream: true,
     expires_at: 4_000_000_000,
-    dns_names: ['b.test', 'a.test', 'b.test'],
+    dns_names: ['b.test', 'a.test'],
     hint: 'h',
     additional_attributes: { disable_x509_svid_prefetch: true, jwt_svid_include_jti: true },
     revision_number: 77,
