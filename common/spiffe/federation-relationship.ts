@@ -11,6 +11,8 @@ export interface FederationRelationship {
   readonly trustDomain: TrustDomain;
   readonly bundleEndpointUrl: string;
   readonly bundleEndpointProfile: BundleEndpointProfile;
+  /** The cluster whose registrar may change and delete it. */
+  readonly owner?: string;
 }
 
 /** True when a bundle is fetched in the same way by both. */

@@ -25,6 +25,17 @@ export interface RegistrationEntry {
   readonly revisionNumber: number;
   readonly disableX509SvidPrefetch: boolean;
   readonly jwtSvidIncludeJti: boolean;
+  /** Present on the server for an entry that its registrar keeps. */
+  readonly origin?: EntryOrigin;
+}
+
+export interface EntryOrigin {
+  /** The cluster whose registrar may change and delete the entry. */
+  readonly owner: string;
+  /** The object that asks for it, such as `ServiceAccount/shop/web`. */
+  readonly source: string;
+  /** Sorted names of the only nodes that may have it. Absent: the parent ID decides. */
+  readonly nodes?: readonly string[];
 }
 
 /** What holds of an entry where nobody said otherwise. */

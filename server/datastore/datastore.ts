@@ -5,6 +5,7 @@ import type { Selector } from '../../common/spiffe/selector.ts';
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import type { EnrollmentClaim, EnrollmentProfile } from '../enrollment/profile.ts';
+import type { LeaseClaim, LeaseStore } from './lease-store.ts';
 import type { Agent, Page, PageRequest } from './records.ts';
 import type {
   BootstrapUse,
@@ -34,6 +35,7 @@ export interface Datastore {
   readonly tokens: TokenStore;
   readonly fleet: FleetStore;
   readonly reviewers: ReviewerStore;
+  readonly leases: LeaseStore;
   close(): Promise<void>;
 }
 
@@ -75,15 +77,26 @@ export interface EntryUpdate {
   readonly id: string;
   /** Pure and synchronous; it may throw, which refuses this update and leaves the others alone. */
   readonly change: (stored: RegistrationEntry) => RegistrationEntry;
+  /** For a change of the origin alone: a new revision would make agents sign again. */
+  readonly keepsRevision?: boolean;
 }
 
+/** A write with a `lease` throws FAILED_PRECONDITION and changes nothing unless the claim holds. */
 export interface EntryStore {
   /** The outcomes are in the order of the entries; each entry is created as a whole or not at all. */
-  create(entries: readonly NewEntry[], nowMs: number): Promise<readonly CreateOutcome[]>;
+  create(
+    entries: readonly NewEntry[],
+    nowMs: number,
+    lease?: LeaseClaim,
+  ): Promise<readonly CreateOutcome[]>;
   /** Raises the revision number of each updated entry by one, also when nothing else changed. */
-  update(updates: readonly EntryUpdate[], nowMs: number): Promise<readonly UpdateOutcome[]>;
+  update(
+    updates: readonly EntryUpdate[],
+    nowMs: number,
+    lease?: LeaseClaim,
+  ): Promise<readonly UpdateOutcome[]>;
   /** True where the entry existed. */
-  delete(ids: readonly string[], nowMs: number): Promise<readonly boolean[]>;
+  delete(ids: readonly string[], nowMs: number, lease?: LeaseClaim): Promise<readonly boolean[]>;
   find(id: string): Promise<RegistrationEntry | undefined>;
   findAll(ids: readonly string[]): Promise<readonly RegistrationEntry[]>;
   /** Throws INVALID_ARGUMENT for a token that no earlier page gave. */

@@ -1,6 +1,6 @@
 import type { Bundle, JwtAuthority, X509Authority } from '../../common/spiffe/bundle.ts';
 import type { FederationRelationship } from '../../common/spiffe/federation-relationship.ts';
-import type { RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
+import type { EntryOrigin, RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import type { Agent, JoinToken, StoredJournal, TokenHash } from './datastore.ts';
@@ -42,6 +42,9 @@ export function entryColumns(entry: RegistrationEntry): Record<string, string | 
     revision_number: entry.revisionNumber,
     disable_x509_svid_prefetch: Number(entry.disableX509SvidPrefetch),
     jwt_svid_include_jti: Number(entry.jwtSvidIncludeJti),
+    owner: entry.origin?.owner ?? '',
+    source: entry.origin?.source ?? '',
+    nodes: entry.origin?.nodes === undefined ? '' : JSON.stringify(entry.origin.nodes),
   };
 }
 
@@ -64,6 +67,15 @@ export function parseEntryRow(row: Row): RegistrationEntry {
     revisionNumber: Number(row['revision_number']),
     disableX509SvidPrefetch: isSet(row['disable_x509_svid_prefetch']),
     jwtSvidIncludeJti: isSet(row['jwt_svid_include_jti']),
+    ...(row['owner'] !== '' && { origin: parseOrigin(row) }),
+  };
+}
+
+function parseOrigin({ owner, source, nodes }: Row): EntryOrigin {
+  return {
+    owner: String(owner),
+    source: String(source),
+    ...(nodes !== '' && { nodes: JSON.parse(String(nodes)) as string[] }),
   };
 }
 
@@ -148,6 +160,7 @@ export function relationshipColumns(relationship: FederationRelationship): Recor
     bundle_endpoint_url: relationship.bundleEndpointUrl,
     bundle_endpoint_profile: profile.name,
     endpoint_spiffe_id: profile.name === 'https_spiffe' ? profile.endpointSpiffeId : '',
+    owner: relationship.owner ?? '',
   };
 }
 
@@ -160,6 +173,7 @@ export function parseRelationshipRow(row: Row): FederationRelationship {
       row['bundle_endpoint_profile'] === 'https_web'
         ? { name: 'https_web' }
         : { name: 'https_spiffe', endpointSpiffeId },
+    ...(row['owner'] !== '' && { owner: String(row['owner']) }),
   };
 }
 

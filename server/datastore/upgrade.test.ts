@@ -143,6 +143,11 @@ async function assertTakenOver(t: TestContext, store: Datastore, entries = 1): P
     [[{ type: 'unix', value: 'uid:1' }], ['a.test'], 60, 4],
   );
   assert.equal(await store.entries.count({}), entries);
-  await store.entries.create([entryOf('new')], 1);
+  assert.equal(old?.origin, undefined);
+  const lease = { name: `job ${entries}`, holder: 'a' };
+  const origin = { owner: 'main', source: 'ServiceAccount/shop/web', nodes: ['n1'] };
+  await store.leases.take(lease, 0);
+  await store.entries.create([entryOf('new', { origin })], 1, lease);
+  assert.deepEqual((await store.entries.find('new'))?.origin, origin);
   assert.equal(await store.entries.count({}), 2);
 }

@@ -8,8 +8,13 @@ import {
   type EntryRoots,
   type Walked,
 } from '../registration/authorized-entries.ts';
+import { changedParents, parentsOf } from '../registration/placement.ts';
 import { EntryGroups } from './entry-groups.ts';
 
+type Listener = (
+  before: RegistrationEntry | undefined,
+  after: RegistrationEntry | undefined,
+) => void;
 type Entries = Map<string, RegistrationEntry>;
 
 /**
@@ -26,6 +31,7 @@ export class EntryIndex {
   readonly #bySpiffeId = new EntryGroups<SpiffeId>();
   readonly #byFederation = new EntryGroups<TrustDomain>();
   readonly #authorized = new AuthorizedEntries(this);
+  readonly #listeners: Listener[] = [];
 
   constructor(trustDomain: TrustDomain) {
     this.#serverId = serverIdOf(trustDomain);
@@ -47,24 +53,35 @@ export class EntryIndex {
     return this.#byId.get(id);
   }
 
+  /** Calls the listener after each entry that comes, changes or goes. */
+  listen(listener: Listener): void {
+    this.#listeners.push(listener);
+  }
+
   set(entry: RegistrationEntry): void {
-    this.delete(entry.id);
+    const before = this.#byId.get(entry.id);
+    if (before !== undefined) this.#remove(before);
     this.#byId.set(entry.id, entry);
     if (this.isAlias(entry)) put(this.#aliases, firstSelector(entry), entry);
-    else put(this.#byParent, entry.parentId, entry);
-    this.#noteChange(entry);
+    else for (const parent of parentsOf(entry)) put(this.#byParent, parent, entry);
     this.#bySpiffeId.add(entry.spiffeId, entry);
     for (const name of entry.federatesWith) this.#byFederation.add(name, entry);
     if (entry.admin || entry.downstream) put(this.#privileged, entry.spiffeId, entry);
+    this.#noteChange(before, entry);
   }
 
   delete(id: string): void {
     const entry = this.#byId.get(id);
     if (entry === undefined) return;
+    this.#remove(entry);
+    this.#noteChange(entry, undefined);
+  }
+
+  #remove(entry: RegistrationEntry): void {
+    const { id } = entry;
     this.#byId.delete(id);
-    this.#noteChange(entry);
     drop(this.#aliases, firstSelector(entry), id);
-    drop(this.#byParent, entry.parentId, id);
+    for (const parent of parentsOf(entry)) drop(this.#byParent, parent, id);
     drop(this.#privileged, entry.spiffeId, id);
     this.#bySpiffeId.delete(entry.spiffeId, id);
     for (const name of entry.federatesWith) this.#byFederation.delete(name, id);
@@ -109,7 +126,7 @@ export class EntryIndex {
     for (const parent of parents) {
       for (const entry of this.#bySpiffeId.of(parent)) {
         if (this.isAlias(entry)) aliases.push(entry);
-        else parents.add(entry.parentId);
+        else for (const above of parentsOf(entry)) parents.add(above);
       }
     }
     return { parents, aliases };
@@ -139,9 +156,10 @@ export class EntryIndex {
     return this.#privileged.get(spiffeId)?.values().some(test) ?? false;
   }
 
-  #noteChange(entry: RegistrationEntry): void {
-    if (this.isAlias(entry)) this.#authorized.forgetAll();
-    else this.#authorized.changedBelow(entry.parentId);
+  #noteChange(before: RegistrationEntry | undefined, after: RegistrationEntry | undefined): void {
+    if ([before, after].some((entry) => entry && this.isAlias(entry))) this.#authorized.forgetAll();
+    else for (const parent of changedParents(before, after)) this.#authorized.changedBelow(parent);
+    for (const listener of this.#listeners) listener(before, after);
   }
 
   #aliasesOf(nodeSelectors: readonly Selector[]): RegistrationEntry[] {

@@ -31,7 +31,8 @@ export function entryMirror(index: EntryIndex, store: EntryReader): Mirror {
     },
     async refresh(ids) {
       const found = await store.findAll(ids);
-      for (const id of ids) index.delete(id);
+      const kept = new Set(found.map(({ id }) => id));
+      for (const id of ids) if (!kept.has(id)) index.delete(id);
       for (const entry of found) index.set(entry);
     },
   };

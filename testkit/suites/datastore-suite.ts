@@ -13,6 +13,7 @@ import type {
 } from '../../server/datastore/datastore.ts';
 import { bundleOf, entryOf } from '../registration.ts';
 import { enrollmentTests } from './enrollment-suite.ts';
+import { registrarTests } from './registrar-suite.ts';
 import { tokenSuites } from './token-suite.ts';
 
 const now = Date.UTC(2026, 0, 1);
@@ -33,6 +34,7 @@ export function datastoreSuite(name: string, open: () => Promise<Datastore>): vo
   suite(`${name}: federation relationships`, () => federationTests(opened));
   suite(`${name}: enrollment profiles`, () => enrollmentTests(opened));
   suite(`${name}: journals and changes`, () => changeTests(opened));
+  suite(`${name}: origins and leases`, () => registrarTests(opened));
   tokenSuites(name, opened);
 }
 

@@ -10,11 +10,13 @@ import type {
   PageRequest,
   UpdateOutcome,
 } from '../datastore.ts';
+import type { LeaseClaim } from '../lease-store.ts';
 import { canonicalEntry, parseEntryRow } from '../rows.ts';
 import type { Database } from './database.ts';
 import { createEntries } from './entry-creation.ts';
 import { entryColumnList, lockEntries, replaceEntries } from './entry-sql.ts';
 import { KnownBundles } from './known-bundles.ts';
+import { checkLease } from './leases.ts';
 import { setMatcher } from './match-set.ts';
 import { countRows, readPage } from './paging.ts';
 import type { Transaction } from './transaction.ts';
@@ -27,14 +29,24 @@ export class PostgresEntries implements EntryStore {
     this.#database = database;
   }
 
-  async create(entries: readonly NewEntry[], nowMs: number): Promise<readonly CreateOutcome[]> {
-    return this.#database.write({ nowMs, lock: 'entries' }, (transaction) =>
-      createEntries(transaction, entries, nowMs),
-    );
+  async create(
+    entries: readonly NewEntry[],
+    nowMs: number,
+    lease?: LeaseClaim,
+  ): Promise<readonly CreateOutcome[]> {
+    return this.#database.write({ nowMs, lock: 'entries' }, async (transaction) => {
+      await checkLease(transaction, lease);
+      return createEntries(transaction, entries, nowMs);
+    });
   }
 
-  async update(updates: readonly EntryUpdate[], nowMs: number): Promise<readonly UpdateOutcome[]> {
+  async update(
+    updates: readonly EntryUpdate[],
+    nowMs: number,
+    lease?: LeaseClaim,
+  ): Promise<readonly UpdateOutcome[]> {
     return this.#database.write({ nowMs }, async (transaction) => {
+      await checkLease(transaction, lease);
       const ids = updates.map((update) => update.id);
       const locked = await lockEntries(transaction, 'id = ANY ($1)', ids);
       const stored = new Map(locked.map((entry) => [entry.id, entry]));
@@ -54,8 +66,13 @@ export class PostgresEntries implements EntryStore {
     });
   }
 
-  async delete(ids: readonly string[], nowMs: number): Promise<readonly boolean[]> {
+  async delete(
+    ids: readonly string[],
+    nowMs: number,
+    lease?: LeaseClaim,
+  ): Promise<readonly boolean[]> {
     return this.#database.write({ nowMs }, async (transaction) => {
+      await checkLease(transaction, lease);
       const deleted = await deleteEntries(transaction, 'id = ANY ($1)', ids);
       // An ID that is given twice was there the first time only.
       const outcomes = ids.map((id) => deleted.delete(id));
@@ -137,7 +154,7 @@ async function updateOne(
     ...changed,
     id: stored.id,
     createdAtMs: stored.createdAtMs,
-    revisionNumber: stored.revisionNumber + 1,
+    revisionNumber: stored.revisionNumber + (update.keepsRevision === true ? 0 : 1),
   });
   return { kind: 'updated', entry };
 }

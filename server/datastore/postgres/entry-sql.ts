@@ -9,7 +9,7 @@ import type { Transaction } from './transaction.ts';
 export const entryColumnList =
   'id, spiffe_id, parent_id, selectors, federates_with, dns_names, x509_svid_ttl_seconds, ' +
   'jwt_svid_ttl_seconds, admin, downstream, store_svid, hint, expires_at_ms, created_at_ms, ' +
-  'revision_number, disable_x509_svid_prefetch, jwt_svid_include_jti';
+  'revision_number, disable_x509_svid_prefetch, jwt_svid_include_jti, owner, source, nodes';
 
 /** Equal for entries that SPIRE calls similar: the same SPIFFE ID, parent ID and selectors. */
 export function identityOf(entry: Pick<NewEntry, 'spiffeId' | 'parentId' | 'selectors'>): string {
@@ -76,4 +76,5 @@ const recordset = `json_to_recordset($1::json) AS given (
   x509_svid_ttl_seconds bigint, jwt_svid_ttl_seconds bigint, admin boolean, downstream boolean,
   store_svid boolean, hint text, expires_at_ms bigint, created_at_ms bigint,
   revision_number bigint, disable_x509_svid_prefetch boolean, jwt_svid_include_jti boolean,
+  owner text, source text, nodes text,
   identity uuid, selector_keys uuid[], federates_with_keys uuid[])`;

@@ -98,6 +98,6 @@ async function put(
 
 const relationshipTable = {
   table: 'federation_relationships',
-  columns: 'trust_domain, bundle_endpoint_url, bundle_endpoint_profile, endpoint_spiffe_id',
+  columns: 'trust_domain, bundle_endpoint_url, bundle_endpoint_profile, endpoint_spiffe_id, owner',
 };
 const selectOne = `SELECT ${relationshipTable.columns} FROM federation_relationships WHERE trust_domain = $1`;

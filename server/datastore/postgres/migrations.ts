@@ -10,6 +10,7 @@ import { apiServerSchema } from './api-server-schema.ts';
 import type { Database } from './database.ts';
 import { failureOf, unreachable } from './failures.ts';
 import { lockStatement } from './locks.ts';
+import { registrarSchema } from './registrar-schema.ts';
 import { tokenSchema } from './token-schema.ts';
 
 /**
@@ -175,6 +176,7 @@ export const steps: readonly string[] = [
   `,
   tokenSchema,
   apiServerSchema,
+  registrarSchema,
 ];
 
 /** The schema version this code reads and writes. */

@@ -14,6 +14,7 @@ import { startFailureOf } from './failures.ts';
 import { PostgresFederation } from './federation.ts';
 import { PostgresFleet } from './fleet.ts';
 import { PostgresJournals } from './journals.ts';
+import { PostgresLeases } from './leases.ts';
 import { migrate } from './migrations.ts';
 import { PostgresReviewers } from './reviewers.ts';
 import { PostgresTokens } from './tokens.ts';
@@ -91,6 +92,7 @@ async function openStores(database: Database, clock: Clock, log: Logger): Promis
     enrollment: new PostgresEnrollment(database),
     tokens: new PostgresTokens(database),
     fleet: new PostgresFleet(database),
+    leases: new PostgresLeases(database),
     reviewers: new PostgresReviewers(database),
     async close() {
       await feed.stop();

@@ -12,10 +12,12 @@ import type {
   UpdateOutcome,
 } from '../datastore.ts';
 import { entryCondition } from '../conditions.ts';
+import type { LeaseClaim } from '../lease-store.ts';
 import { canonicalEntry, entryColumns, parseEntryRow } from '../rows.ts';
 import { selectorsToJson } from '../sets.ts';
 import type { SqliteChanges } from './changes.ts';
 import type { Connection } from './connection.ts';
+import { checkLease } from './leases.ts';
 import { setMatcher } from './match-set.ts';
 import { countRows, readPage } from './paging.ts';
 
@@ -29,20 +31,28 @@ export class SqliteEntries implements EntryStore {
     this.#changes = changes;
   }
 
-  async create(entries: readonly NewEntry[], nowMs: number): Promise<readonly CreateOutcome[]> {
-    return this.#connection.write('normal', () =>
-      entries.map((entry) => this.createOne(entry, nowMs)),
-    );
+  async create(
+    entries: readonly NewEntry[],
+    nowMs: number,
+    lease?: LeaseClaim,
+  ): Promise<readonly CreateOutcome[]> {
+    return this.#write(lease, () => entries.map((entry) => this.createOne(entry, nowMs)));
   }
 
-  async update(updates: readonly EntryUpdate[], nowMs: number): Promise<readonly UpdateOutcome[]> {
-    return this.#connection.write('normal', () =>
-      updates.map((update) => this.#updateOne(update, nowMs)),
-    );
+  async update(
+    updates: readonly EntryUpdate[],
+    nowMs: number,
+    lease?: LeaseClaim,
+  ): Promise<readonly UpdateOutcome[]> {
+    return this.#write(lease, () => updates.map((update) => this.#updateOne(update, nowMs)));
   }
 
-  async delete(ids: readonly string[], nowMs: number): Promise<readonly boolean[]> {
-    return this.#connection.write('normal', () => ids.map((id) => this.deleteOne(id, nowMs)));
+  async delete(
+    ids: readonly string[],
+    nowMs: number,
+    lease?: LeaseClaim,
+  ): Promise<readonly boolean[]> {
+    return this.#write(lease, () => ids.map((id) => this.deleteOne(id, nowMs)));
   }
 
   async find(id: string): Promise<RegistrationEntry | undefined> {
@@ -122,6 +132,13 @@ export class SqliteEntries implements EntryStore {
       .map(parseEntryRow);
   }
 
+  #write<T>(lease: LeaseClaim | undefined, work: () => T): Promise<T> {
+    return this.#connection.write('normal', () => {
+      checkLease(this.#connection, lease);
+      return work();
+    });
+  }
+
   #updateOne(update: EntryUpdate, nowMs: number): UpdateOutcome {
     const stored = this.#findOne(update.id);
     if (stored === undefined) return { kind: 'not_found' };
@@ -140,7 +157,7 @@ export class SqliteEntries implements EntryStore {
       ...changed,
       id: stored.id,
       createdAtMs: stored.createdAtMs,
-      revisionNumber: stored.revisionNumber + 1,
+      revisionNumber: stored.revisionNumber + (update.keepsRevision === true ? 0 : 1),
     });
     this.#replace(entry, nowMs);
     return { kind: 'updated', entry };

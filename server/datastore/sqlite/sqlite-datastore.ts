@@ -13,6 +13,7 @@ import { SqliteEntries } from './entries.ts';
 import { SqliteFederation } from './federation.ts';
 import { SqliteFleet } from './fleet.ts';
 import { SqliteJournals } from './journals.ts';
+import { SqliteLeases } from './leases.ts';
 import { migrate } from './migrations.ts';
 import { SqliteReviewers } from './reviewers.ts';
 import { lockForServer } from './server-lock.ts';
@@ -59,6 +60,7 @@ function openLocked(options: SqliteOptions, lock: { release(): void }): Datastor
     enrollment,
     tokens,
     fleet: new SqliteFleet(connection),
+    leases: new SqliteLeases(connection),
     reviewers: new SqliteReviewers(connection),
     close() {
       connection.close();

@@ -6,6 +6,7 @@ import type { SpiffeId } from '../../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../../common/spiffe/trust-domain.ts';
 import type { EntryRoots } from '../../registration/authorized-entries.ts';
 import type { MirrorObserver } from '../mirrors.ts';
+import { changedParents, parentsOf } from '../../registration/placement.ts';
 import { FanOut, merge } from './fan-out.ts';
 import { Watch, type Notice } from './watch.ts';
 import { WatchedAgents } from './watched-agents.ts';
@@ -53,6 +54,8 @@ export class WatchHub {
   readonly #watched = new WatchedAgents();
   readonly #fanOut: FanOut;
   #changes: Changes | undefined;
+  /** The entries that the mirror is reading again, as they were. */
+  #before = new Map<string, RegistrationEntry | undefined>();
 
   constructor(options: WatchHubOptions) {
     this.#options = options;
@@ -85,7 +88,9 @@ export class WatchHub {
 
   /** An entry counts as it was and as it is: who lost it must hear of it too. */
   readonly entryObserver: MirrorObserver = {
-    reading: (ids) => this.#noteEntries(ids),
+    reading: (ids) => {
+      this.#before = new Map(ids.map((id) => [id, this.#options.entries.get(id)]));
+    },
     read: (ids) => {
       if (ids === undefined) this.#note((changes) => (changes.everything = true));
       else this.#noteEntries(ids);
@@ -116,9 +121,12 @@ export class WatchHub {
   #noteEntries(ids: readonly string[]): void {
     const { entries } = this.#options;
     this.#note((changes) => {
-      for (const entry of ids.flatMap((id) => entries.get(id) ?? [])) {
-        if (entries.isAlias(entry)) changes.aliases.push(entry);
-        else changes.parents.add(entry.parentId);
+      for (const id of ids) {
+        const [before, after] = [this.#before.get(id), entries.get(id)];
+        for (const entry of [before, after]) {
+          if (entry !== undefined && entries.isAlias(entry)) changes.aliases.push(entry);
+        }
+        for (const parent of changedParents(before, after)) changes.parents.add(parent);
       }
     });
   }
@@ -181,9 +189,7 @@ export class WatchHub {
   }
 
   #parentsFederatingWith(name: TrustDomain): Set<SpiffeId> {
-    const parents = new Set<SpiffeId>();
-    for (const { parentId } of this.#options.entries.federatingWith(name)) parents.add(parentId);
-    return parents;
+    return new Set([...this.#options.entries.federatingWith(name)].flatMap(parentsOf));
   }
 
   #agentChanged(id: SpiffeId): void {

@@ -1,0 +1,13 @@
+/** What the registrar made, the nodes that may have it, and the lease that it writes under. */
+export const registrarSchema = `
+  ALTER TABLE entries ADD COLUMN owner TEXT NOT NULL DEFAULT '';
+  ALTER TABLE entries ADD COLUMN source TEXT NOT NULL DEFAULT '';
+  ALTER TABLE entries ADD COLUMN nodes TEXT NOT NULL DEFAULT '';
+  ALTER TABLE federation_relationships ADD COLUMN owner TEXT NOT NULL DEFAULT '';
+
+  CREATE TABLE leases (
+    name TEXT PRIMARY KEY,
+    holder TEXT NOT NULL,
+    beat INTEGER NOT NULL
+  ) STRICT, WITHOUT ROWID;
+  `;
