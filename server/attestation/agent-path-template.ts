@@ -1,10 +1,11 @@
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { spiffeIdFrom, type SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
-import { parseTemplate } from './template.ts';
-import type { TemplateData } from './template-functions.ts';
+import { parseTemplate } from '../../common/template/template.ts';
+import type { TemplateData } from '../../common/template/values.ts';
+import { pathFunctions } from './template-functions.ts';
 
-/** SPIRE's `agent_path_template`: Go's text/template, of which paths and functions of text are known. */
+/** SPIRE's `agent_path_template`: Go's text/template with sprig's functions of text. */
 export interface AgentPathTemplate {
   /** Throws when the data has not what the template names, or the result is not a path. */
   agentId(trustDomain: TrustDomain, data: TemplateData): SpiffeId;
@@ -12,7 +13,7 @@ export interface AgentPathTemplate {
 
 /** Throws INVALID_ARGUMENT for what is not a template, or one that uses what is not known. */
 export function parseAgentPathTemplate(text: string): AgentPathTemplate {
-  const template = parseTemplate(text);
+  const template = parseTemplate(text, pathFunctions);
   return {
     agentId(trustDomain, data) {
       const path = template.render(data);

@@ -4,7 +4,7 @@ import type { Certificate } from '../../../../common/x509/certificate.ts';
 import { parseName } from '../../../../common/x509/name.ts';
 import { readOtherNames } from '../../../../common/x509/other-names.ts';
 import { certificateFingerprint } from '../../../../common/x509/proof-of-possession.ts';
-import type { TemplateData } from '../../../attestation/template-functions.ts';
+import type { TemplateData } from '../../../../common/template/values.ts';
 
 /** What `x509pop://<trust domain>/<key>/<value>` names of a certificate say, by key. */
 export function sanSelectors(

@@ -348,8 +348,8 @@ const badConfigs: readonly (readonly [Record<string, unknown>, RegExp])[] = [
     /failed to parse agent svid template: "\/{{ .A": template has an action that does not end/,
   ],
   [
-    { mode: 'spiffe', agent_path_template: '/{{ range .A }}' },
-    /template uses "range", which is not/,
+    { mode: 'spiffe', agent_path_template: '/{{ shuffle .A }}' },
+    /template uses "shuffle", which is not/,
   ],
   [{ mode: 'spiffe', bad: 'juju' }, /bad/],
 ];

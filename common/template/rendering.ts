@@ -1,0 +1,169 @@
+import type { Branch, Operand, Pipeline, Statement, Tree } from './syntax.ts';
+import {
+  fieldOf,
+  isList,
+  isMap,
+  isTrue,
+  sortedEntries,
+  templateFault,
+  textOf,
+  type TemplateFunctions,
+  type Value,
+} from './values.ts';
+
+type Jump = 'break' | 'continue' | undefined;
+
+/** One run of a template. Its steps, depth and texts are bounded, because it runs on the event loop. */
+export class Rendering {
+  readonly #tree: Tree;
+  readonly #functions: TemplateFunctions;
+  readonly #variables: { readonly name: string; value: Value }[] = [];
+  #output = '';
+  #steps = 0;
+  #depth = 0;
+
+  constructor(tree: Tree, functions: TemplateFunctions) {
+    this.#tree = tree;
+    this.#functions = functions;
+  }
+
+  run(data: Value): string {
+    this.#template(this.#tree.main, data);
+    return this.#output;
+  }
+
+  #template(body: readonly Statement[], dot: Value): void {
+    this.#scoped(() => {
+      this.#variables.push({ name: '$', value: dot });
+      return this.#statements(body, dot);
+    });
+  }
+
+  #scoped(work: () => Jump): Jump {
+    if (++this.#depth > deepest) throw templateFault(`nests deeper than ${deepest} levels`);
+    const outer = this.#variables.length;
+    const jump = work();
+    this.#variables.length = outer;
+    this.#depth--;
+    return jump;
+  }
+
+  #statements(statements: readonly Statement[], dot: Value): Jump {
+    for (const statement of statements) {
+      this.#step();
+      const jump = this.#statement(statement, dot);
+      if (jump !== undefined) return jump;
+    }
+    return undefined;
+  }
+
+  #statement(statement: Statement, dot: Value): Jump {
+    if ('body' in statement) return this.#scoped(() => this.#branch(statement, dot));
+    if (statement.kind === 'text') this.#write(statement.text);
+    else if (statement.kind === 'action') {
+      const value = this.#pipeline(statement.pipeline, dot);
+      if (statement.pipeline.variables.length === 0) this.#write(textOf(value ?? '<no value>'));
+    } else if (statement.kind === 'template') {
+      const body = this.#tree.defined.get(statement.name);
+      if (body === undefined)
+        throw templateFault(`${JSON.stringify(statement.name)} is not defined`);
+      this.#template(body, statement.pipeline && this.#pipeline(statement.pipeline, dot));
+    } else return statement.kind;
+    return undefined;
+  }
+
+  #branch({ kind, pipeline, body, otherwise }: Branch, dot: Value): Jump {
+    const value = this.#pipeline(pipeline, dot);
+    if (!isTrue(value)) return this.#statements(otherwise, dot);
+    if (kind !== 'range') return this.#statements(body, kind === 'with' ? value : dot);
+    const [itemName, keyName] = pipeline.variables.toReversed();
+    for (const [key, item] of itemsOf(value, keyName !== undefined)) {
+      if (keyName !== undefined) this.#variable(keyName).value = key;
+      if (itemName !== undefined) this.#variable(itemName).value = item;
+      if (this.#scoped(() => this.#statements(body, item)) === 'break') break;
+    }
+    return undefined;
+  }
+
+  #pipeline({ commands, variables, declares }: Pipeline, dot: Value): Value {
+    let value: Value;
+    for (const [at, { head, args }] of commands.entries()) {
+      if (head.kind === 'value' && head.value === undefined)
+        throw templateFault('uses nil as a command');
+      value = this.#operand(head, dot, at === 0 ? args : [...args, { kind: 'value', value }]);
+    }
+    for (const name of variables) {
+      if (declares) this.#variables.push({ name, value });
+      else this.#variable(name).value = value;
+    }
+    return value;
+  }
+
+  #operand(operand: Operand, dot: Value, args: readonly Operand[] = []): Value {
+    this.#step();
+    const found = this.#find(operand, dot);
+    if (typeof found !== 'function') {
+      if (args.length > 0) throw templateFault('gives arguments to what is not a function');
+      if (typeof found === 'bigint' && BigInt.asIntN(64, found) !== found) {
+        throw templateFault('has a number that does not fit into 64 bits');
+      }
+      return found;
+    }
+    const name = operand.kind === 'function' ? operand.name : '';
+    const values: Value[] = [];
+    for (const arg of args) {
+      values.push(this.#operand(arg, dot));
+      // `and` and `or` stop at the argument that decides.
+      if (name === (isTrue(values.at(-1)) ? 'or' : 'and')) break;
+    }
+    return bounded(found(values));
+  }
+
+  #find(operand: Operand, dot: Value): Value {
+    switch (operand.kind) {
+      case 'dot':
+        return dot;
+      case 'value':
+        return operand.value;
+      case 'variable':
+        return this.#variable(operand.name).value;
+      case 'function':
+        return this.#functions[operand.name];
+      case 'field':
+        return fieldOf(this.#operand(operand.of, dot), operand.name);
+      case 'pipeline':
+        return this.#pipeline(operand, dot);
+    }
+  }
+
+  #variable(name: string): { value: Value } {
+    const found = this.#variables.findLast((variable) => variable.name === name);
+    if (found === undefined) throw templateFault(`uses ${name}, which is not declared`);
+    return found;
+  }
+
+  #write(text: string): void {
+    this.#output = bounded(this.#output + text);
+  }
+
+  #step(): void {
+    if (++this.#steps > mostSteps) throw templateFault(`takes more than ${mostSteps} steps`);
+  }
+}
+
+function* itemsOf(value: Value, wantsKeys: boolean): Generator<readonly [Value, Value]> {
+  if (isMap(value)) yield* sortedEntries(value);
+  else if (isList(value)) yield* value.map((item, at) => [BigInt(at), item] as const);
+  else if (typeof value === 'bigint' && !wantsKeys)
+    for (let at = 0n; at < value; at++) yield [at, at];
+  else throw templateFault('ranges over what is not a list or a map');
+}
+
+function bounded<T extends Value>(value: T): T {
+  if (typeof value !== 'string' || value.length <= longestText) return value;
+  throw templateFault(`makes a text longer than ${longestText} characters`);
+}
+
+const mostSteps = 10_000;
+const deepest = 50;
+const longestText = 65_536;
