@@ -24,8 +24,8 @@ export class Serving {
   }
 
   /**
-   * What health checks say. An agent that lost its own identity still serves what it has, and is not
-   * well: nothing that it serves can be renewed.
+   * For health checks. An agent that lost its own identity still serves its cache, but is not
+   * ready: it cannot renew anything.
    */
   get isReady(): boolean {
     const state = this.#state;
@@ -43,7 +43,7 @@ export class Serving {
     this.check();
   }
 
-  /** Whether it is ready, now and after each change, until the signal is aborted. */
+  /** Yields `isReady` now and after each change, until the signal is aborted. */
   async *readiness(signal: AbortSignal): AsyncGenerator<boolean> {
     let told: boolean | undefined;
     while (!signal.aborted) {
@@ -66,7 +66,7 @@ export class Serving {
     this.wake();
   }
 
-  /** Lets those go on who wait; they look for themselves. */
+  /** Makes all waiters check the state again. */
   wake(): void {
     for (const waiter of this.#waiters.splice(0)) waiter();
   }
@@ -75,7 +75,7 @@ export class Serving {
     return this.#state.kind !== 'withdrawn' && this.#options.isSynced();
   }
 
-  /** The first sync may end at any moment. */
+  /** The first sync is still expected. */
   get #isComing(): boolean {
     return this.#state.kind !== 'withdrawn' && !this.#options.isSynced();
   }
@@ -98,7 +98,7 @@ export class Serving {
     this.#waiters = this.#waiters.filter((waiter) => waiter !== wake);
   }
 
-  /** Why nothing may be served; of use while `isReady` is false only. */
+  /** Why nothing may be served; valid only while `isReady` is false. */
   reason(): SpiffeError {
     const state = this.#state;
     if (state.kind === 'withdrawn') {

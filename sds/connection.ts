@@ -29,7 +29,7 @@ export interface ConnectionDeps {
 
 /** A stream of this connection. */
 export interface Watcher extends Pushable {
-  /** Ends the stream; without an error it ends well. */
+  /** Ends the stream; with OK unless given an error. */
   end(error?: unknown): void;
 }
 
@@ -74,12 +74,12 @@ export class SdsConnection implements Publisher, ViewReader {
     return this.#source;
   }
 
-  /** The same, once that is known. */
+  /** `attested`, without waiting. */
   get source(): IdentitySource | undefined {
     return this.#opened;
   }
 
-  /** Stands for the process across its connections; for the connection where the process is unknown. */
+  /** Identifies the process across its connections, or the connection if the process is unknown. */
   get process(): string {
     return this.peer.pid === 0 ? this.peer.connectionId : String(this.peer.pid);
   }
@@ -145,12 +145,12 @@ export class SdsConnection implements Publisher, ViewReader {
     else watchers.delete(watcher);
   }
 
-  /** Passes a name that may come on to the sync. */
+  /** Asks the next sync to look for this name. */
   want(name: string): void {
     this.#opened?.want(name);
   }
 
-  /** True when this reason was not yet told about the name to the log, for this process. */
+  /** True until this reason has been logged for this name and process. */
   isNews(name: string, reason: string): boolean {
     return this.#deps.news.isNews(this.process, name, reason);
   }
@@ -196,7 +196,7 @@ export class SdsConnection implements Publisher, ViewReader {
     for (const stream of this.publish().bundles) stream.refresh();
   }
 
-  /** Ends all streams; whoever follows a connection that has ended already hears of it at once. */
+  /** Ends all streams. A stream that joins an ended connection ends at once. */
   ended(error?: unknown): void {
     if (this.#ended) return;
     this.#ended = true;

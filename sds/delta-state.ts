@@ -46,7 +46,7 @@ export function stepDelta(
   return [next, send === undefined ? { notes } : { send, notes }];
 }
 
-/** When the stream wants a `tick` though nothing else happens; undefined when never. */
+/** When the stream next needs a `tick`; undefined for never. */
 export function deltaWakeMs(
   state: DeltaState,
   moment: Moment,
@@ -91,7 +91,7 @@ function hear(state: DeltaState, event: DeltaEvent, moment: Moment, notes: Note[
   }
 }
 
-/** The nonce only tells which response is answered: a change of names counts whatever it is. */
+/** The nonce only identifies the response: a change of names counts with any nonce. */
 function hearAnswer(
   state: DeltaState,
   event: Extract<DeltaEvent, { kind: 'request' }>,

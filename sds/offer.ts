@@ -8,7 +8,7 @@ export type Answer = { readonly kind: 'resource'; readonly resource: ServedResou
 
 /** What an Envoy of one flavour may have out of one view. */
 export interface Offer {
-  /** Equal questions get the same object: comparing answers costs nothing. */
+  /** The same name gives the same object, so answers compare by identity. */
   find(name: string): Answer;
   /** Canonical names of everything that can be served, bundles first. */
   everything(): readonly string[];
@@ -34,7 +34,7 @@ class ViewOffer implements Offer {
     const known = this.#answers.get(name);
     if (known !== undefined) return known;
     const answer = this.#answer(name);
-    // Names come from callers: what is not served is not worth memory without a bound.
+    // Callers choose the names, so the cache of unserved names is bounded.
     if (answer.kind === 'resource' || this.#answers.size < longestMemory) {
       this.#answers.set(name, answer);
     }

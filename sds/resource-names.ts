@@ -30,14 +30,14 @@ export type NameRules = Pick<
   | 'default_identity_hint'
 >;
 
-/** Resolves one name by itself: what else was asked for on the stream does not matter. */
+/** Resolves one name, independently of the other names on the stream. */
 export function resolveName(
   name: string,
   view: IdentityView,
   rules: NameRules,
   flavour: Flavour,
 ): Target {
-  // SPIRE's order: the bundle before all bundles before the certificate, where names are equal.
+  // Where names are equal, SPIRE's precedence: bundle, all bundles, certificate.
   if (name === rules.default_bundle_name) return ofBundle(view.bundle, flavour);
   if (name === rules.default_all_bundles_name) return ofAllBundles(view, flavour);
   if (name === rules.default_svid_name) return ofIdentity(defaultIdentity(view, rules), view);

@@ -30,7 +30,7 @@ export interface StreamDeps {
   readonly onEnd: (stream: Describable, peer: LocalPeer) => void;
 }
 
-/** How a stream ends: well, or with an error. */
+/** Settles a stream, with OK or an error. */
 export interface Outcome {
   resolve(): void;
   reject(error: Error): void;
@@ -96,7 +96,7 @@ export class SecretStream<State extends CommonState, Event, Response>
   message(bytes: Uint8Array): void {
     if (this.#done) return;
     const { event, node, typeUrl } = this.#machine.decode(bytes, this.#deps.config.limits);
-    // The Node is looked at once and never kept: an Envoy may send its 61 kB with every ACK.
+    // The Node is read once and never kept: an Envoy may send its 61 kB with every ACK.
     if (this.#node === undefined && node !== undefined) this.#meet(decodeNode(node));
     if (this.#typeUrl === undefined) this.#learnType(typeUrl);
     this.#dispatch(event, 'request');
@@ -153,7 +153,7 @@ export class SecretStream<State extends CommonState, Event, Response>
     };
   }
 
-  /** Of the Envoy behind this stream; empty until it has said who it is. */
+  /** Describes the Envoy; empty until it has sent its Node. */
   get #envoy(): string {
     return this.#node === undefined ? '' : `${this.#connection.process} ${this.#node.id}`;
   }
@@ -200,7 +200,7 @@ export class SecretStream<State extends CommonState, Event, Response>
     if (decision.send !== undefined) this.#write(decision.send, cause === 'view');
   }
 
-  /** `moment` is the one that the machine saw: what has become due since would not be waited for. */
+  /** Uses the machine's own `moment`: a later one would skip what became due in between. */
   #arm(moment: Moment): void {
     if (this.#done) return;
     this.#deps.wakes.set(this, this.#machine.wakeMs(this.#state, moment, this.#policy));
@@ -209,7 +209,7 @@ export class SecretStream<State extends CommonState, Event, Response>
   #moment(): Moment {
     return {
       nowMs: this.#deps.clock.now(),
-      // Whole, as small integers cost a stream no memory of their own.
+      // Rounded, because V8 stores small integers without an allocation.
       monotonicMs: Math.floor(this.#deps.clock.monotonic()),
       offer: this.#connection.offer(this.#flavour),
       certificatesNotBeforeMs: this.#connection.certificatesNotBeforeMs,
@@ -217,7 +217,7 @@ export class SecretStream<State extends CommonState, Event, Response>
     };
   }
 
-  /** A plain answer to a response of ours is free: we send few enough. Everything else counts. */
+  /** A plain answer to our response is free; every other request counts toward the limit. */
   #withinRate({ notes }: Decision<Response>): boolean {
     const answer = notes.some(({ kind }) => kind === 'ack' || kind === 'nack');
     const change = notes.some(({ kind }) => kind === 'change' || kind === 'first');

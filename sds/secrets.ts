@@ -16,13 +16,13 @@ export class ServedResource {
   readonly name: string;
   readonly kind: ResourceKind;
   /**
-   * Stands for the content: 32 hex digits, equal on every node and after a restart. Made from
+   * Identifies the content: 32 hex digits, equal on every node and after a restart. Made from
    * certificates only, never from a key.
    */
   readonly version: string;
   /** When the leaf expires; Infinity for bundles. */
   readonly notAfterMs: number;
-  /** Of the leaf, decimal; empty for bundles. */
+  /** The leaf's serial, decimal; empty for bundles. */
   readonly serialNumber: string;
   readonly #any: Uint8Array;
 
@@ -59,8 +59,8 @@ interface ResourceAbout {
 }
 
 /**
- * Encodes secrets, each content once. What no stream and no view holds any more is collected, and its
- * bytes are zeroed then.
+ * Encodes each distinct secret once. When no stream or view holds a secret, it is collected and its
+ * bytes are zeroed.
  */
 export class SecretStore {
   readonly #interned = new Map<string, WeakRef<ServedResource>>();

@@ -81,7 +81,7 @@ class SdsService {
   readonly #connections = new Map<string, SdsConnection>();
   readonly #streamDeps: StreamDeps;
   readonly #connectionDeps: ConnectionDeps;
-  /** Nonces name their stream; those of another run of the agent must not look the same. */
+  /** Nonces name their stream, and must differ from those of an earlier run. */
   readonly #nonceTag = randomBytes(nonceTagBytes).toString('hex');
   #opened = 0;
   readonly #expiry: { streamOpened(): void };
@@ -153,7 +153,7 @@ class SdsService {
     });
   }
 
-  /** No async function, and one promise only: frames and promises would live as long as the stream. */
+  /** Not async, and one promise only: frames and promises would live as long as the stream. */
   #serve(stream: RawStream, open: (connection: SdsConnection) => Served): Promise<void> {
     const peer = localPeerOf(stream);
     this.#admission.enter(peer);
@@ -177,7 +177,7 @@ class SdsService {
     });
   }
 
-  /** Ends when the caller is known, or with its connection: one that leaves a stream waits no longer than others. */
+  /** Waits until the caller is attested or its connection closes, even if the stream is cancelled. */
   async #attested(peer: LocalPeer): Promise<[SdsConnection, IdentitySource]> {
     this.#admission.open(peer);
     const connection = this.#connectionOf(peer);

@@ -40,7 +40,7 @@ export function stepSotw(
   return [next, send === undefined ? { notes } : { send, notes }];
 }
 
-/** When the stream wants a `tick` though nothing else happens; undefined when never. */
+/** When the stream next needs a `tick`; undefined for never. */
 export function sotwWakeMs(
   state: SotwState,
   moment: Moment,
@@ -84,7 +84,7 @@ function hearRequest(
   policy: StreamPolicy,
   notes: Note[],
 ): SotwState {
-  // SPIRE and the protocol: after a response, a request that answers another one is ignored whole.
+  // As in SPIRE and the protocol: a request with a stale nonce is ignored entirely.
   if (state.lastNonce !== undefined && event.nonce !== state.lastNonce) {
     notes.push({ kind: 'stale' });
     return state;
@@ -141,7 +141,7 @@ function watchNames(
   const subscriptions = new Map<string, Subscription>();
   for (const sub of state.subscriptions.values()) {
     if (named.has(sub.name)) {
-      // Named anew although the wildcard brought it before: an answer is owed.
+      // A newly requested name is answered even if the wildcard sent it.
       subscriptions.set(sub.name, sub.explicit ? sub : { ...sub, explicit: true, owed: true });
     } else if (wildcard && !sub.explicit) subscriptions.set(sub.name, sub);
     else if (wildcard && moment.offer?.everything().includes(sub.name) === true) {

@@ -11,7 +11,7 @@ import type { ServedResource } from './secrets.ts';
 export type Standing =
   'new' | 'served' | 'waiting' | 'coming' | 'conflict' | 'unservable' | 'lost' | 'expired';
 
-/** What was put on the wire last for a name. `version` may differ from the content's: see `heal`. */
+/** The last secret sent for a name. `version` may differ from the content's: see `heal`. */
 interface Sent {
   readonly resource: ServedResource;
   readonly version: string;
@@ -19,7 +19,7 @@ interface Sent {
   readonly atMs: number;
 }
 
-/** The book of one name on one stream. Never changed in place. */
+/** The immutable state of one name on one stream. */
 export interface Subscription {
   readonly name: string;
   /** Asked for by name, not only through the wildcard. */
@@ -105,7 +105,7 @@ export function markSent(sub: Subscription, what: Sendable, atMs: number): Subsc
   };
 }
 
-/** The Envoy took this version. Says nothing about one that was replaced on the wire since. */
+/** Records an ACK, unless a newer version has been sent since. */
 export function acknowledge(sub: Subscription, version: string): Subscription {
   if (sub.sent?.version !== version) return sub;
   const { resource } = sub.sent;
@@ -151,7 +151,7 @@ function standingOf(sub: Subscription, answer: Answer, nowMs: number): [Standing
 }
 
 /**
- * The last good content, if there is nothing newer, which heals as well. Never what was withdrawn: a
+ * The last good content, unless a newer one heals the Envoy. Never a withdrawn content: a
  * key goes out only while the workload is entitled to it.
  */
 function healing(sub: Subscription, answer: Answer, nowMs: number): Sendable | undefined {
@@ -165,7 +165,7 @@ function healing(sub: Subscription, answer: Answer, nowMs: number): Sendable | u
   return { resource: heal, version: `${heal.version}-${sub.heals + 1}` };
 }
 
-/** A fresh question for a name whose present content was refused is answered with the last good one. */
+/** A new request for a name whose current content was refused gets the last good content. */
 function owedGood(sub: Subscription, nowMs: number): Sendable | undefined {
   const good = sub.good.find((each) => each.notAfterMs > nowMs);
   if (!sub.owed || good === undefined) return undefined;

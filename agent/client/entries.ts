@@ -9,7 +9,7 @@ import { entryFromProto, sameEntry } from './entry-mapping.ts';
 type SyncRequest = spire.api.server.entry.v1.SyncAuthorizedEntriesRequest;
 type SyncResponse = spire.api.server.entry.v1.SyncAuthorizedEntriesResponse;
 
-/** What the agent has already. */
+/** The agent's cached entries. */
 export interface KnownEntries {
   readonly entryCount: number;
   findEntry(entryId: string): RegistrationEntry | undefined;
@@ -60,7 +60,7 @@ export async function syncAuthorizedEntries(
   }
 }
 
-/** The same from GetAuthorizedEntries, which sends everything every time. */
+/** Finds what changed by GetAuthorizedEntries, which always sends everything. */
 export async function getAuthorizedEntries(
   channel: Channel,
   known: KnownEntries,
@@ -156,7 +156,7 @@ function notSeen(known: KnownEntries, seen: ReadonlySet<string>): string[] {
   return [...known.entryIds()].filter((id) => !seen.has(id));
 }
 
-/** Created at another time means deleted and made again; 0 comes from servers that do not tell. */
+/** Another creation time means that the entry was recreated; some servers always send 0. */
 function isStale(
   entry: RegistrationEntry | undefined,
   revision: spire.api.server.entry.v1.EntryRevision,

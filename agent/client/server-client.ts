@@ -27,7 +27,7 @@ type MintOutcome = { readonly chainDer: readonly Uint8Array[] } | { readonly err
 
 interface JwtSvidAnswer {
   readonly token: string;
-  /** Whom the token names: at the server the entry may have another ID by now than here. */
+  /** The token's subject; the server may have renamed the entry since the last sync. */
   readonly spiffeId: SpiffeId;
   readonly issuedAtMs: number;
   readonly expiresAtMs: number;
@@ -48,12 +48,12 @@ interface ServerClientOptions {
 }
 
 const timeoutMs = 30_000;
-/** A watch is to end before, by the server; one that does not hangs on a dead connection. */
+/** The server ends a watch sooner; a watch that lasts this long has a dead connection. */
 const watchTimeoutMs = 300_000;
 
 /**
- * What the agent asks of its server as itself. The connection is exchanged when the agent's SVID is:
- * new calls take the new one, the old one closes after its last call.
+ * The agent's authenticated calls to its server. A new agent SVID brings a new connection:
+ * new calls use it, and the old connection closes after its last call.
  */
 export class ServerClient {
   readonly #options: ServerClientOptions;
@@ -159,15 +159,15 @@ export class ServerClient {
       token: new Secret(answer.token),
       expiresAtMs: answer.expires_at_ms,
       endpoint: answer.endpoint,
-      // A server that says nothing sensible is not to be flooded.
+      // A zero or tiny interval must not flood the server.
       heartbeatIntervalMs: Math.max(answer.heartbeat_interval_ms, 1_000),
     };
   }
 
   /**
-   * Calls `onNotice` when the watch stands, then whenever the server says that something changed for
-   * this agent. Resolves when the server ends it. Throws UNIMPLEMENTED where SPIRE serves. It holds
-   * the connection it began on: abort it when there is another.
+   * Calls `onNotice` when the watch is open, then whenever something changes for this agent.
+   * Resolves when the server ends the watch. Throws UNIMPLEMENTED with a SPIRE server. The watch
+   * keeps its connection open: abort it after `use`.
    */
   async watchChanges(onNotice: () => void, signal: AbortSignal): Promise<void> {
     await this.#with(async (channel) => {
@@ -227,7 +227,7 @@ class Connection {
   }
 }
 
-/** The signature is for those who are shown the token; the server that made it is verified. */
+/** Skips the signature: the token came from a verified server. */
 function subjectOf(token: string): SpiffeId {
   try {
     const payload = Buffer.from(token.split('.')[1] ?? '', 'base64url').toString('utf8');

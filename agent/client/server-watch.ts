@@ -6,8 +6,8 @@ import type { Logger } from '../../common/log/logger.ts';
 
 interface ServerWatchOptions {
   /**
-   * Watches on the connection of now: calls `onNotice` once when the watch stands, then for each
-   * change. Resolves when the server ends it in peace.
+   * Watches on the current connection: calls `onNotice` once when the watch is open, then for each
+   * change. Resolves when the server ends the watch with OK.
    */
   readonly watch: (onNotice: () => void, signal: AbortSignal) => Promise<void>;
   /** Called when there may be something new at the server. */
@@ -20,20 +20,20 @@ interface ServerWatchOptions {
 /**
  * How a watch ended.
  * - `moved`: the agent has another connection.
- * - `unserved`: the server has no such thing, as SPIRE's; it is asked again when it may be another one.
- * - `over`: the server ended it after a while, so that it moves to a fresh connection.
+ * - `unserved`: the server has no Watch API (SPIRE); the agent asks again after a reconnect.
+ * - `over`: the server ended the watch to move it to a fresh connection.
  * - `lost`: anything else.
  */
 type Ending = 'moved' | 'unserved' | 'over' | 'lost';
 
 const retryPolicy = { initialMs: 1_000, maxMs: 60_000 };
-/** A server that ends watches sooner than this is asked no faster for it. */
+/** A watch that ends sooner counts as lost, so the agent backs off. */
 const shortestMs = 5_000;
 const forEverMs = 2 ** 40;
 
 /**
- * Listens for the server's word that something changed, so that the agent need not wait for its next
- * poll. It is a short cut, never the only way: whatever happens here, the agent polls on.
+ * Listens for the server's change notices, so that the agent need not wait for its next
+ * poll. The watch is only a shortcut: the agent keeps polling.
  */
 export class ServerWatch {
   readonly #options: ServerWatchOptions;
@@ -41,9 +41,9 @@ export class ServerWatch {
   readonly #backoff: Backoff;
   readonly #random: RandomUnit;
   #isServerAway = false;
-  /** The server has no such thing. */
+  /** The server has no Watch API. */
   #isUnserved = false;
-  /** That was said, and is not said again on each connection, unless the server was away. */
+  /** The missing Watch API was logged; only an outage makes us log it again. */
   #isToldOf = false;
   #attempt: AbortController | undefined;
 
@@ -54,28 +54,28 @@ export class ServerWatch {
     this.#backoff = new Backoff(retryPolicy, this.#random);
   }
 
-  /** There is a new connection: the old one is let go, and this one is asked. */
+  /** Moves the watch to the agent's new connection. */
   connected(): void {
     this.#attempt?.abort(new Error('there is a new connection'));
     this.#alarm.ring();
   }
 
-  /** The connection was lost and made anew, perhaps to a newer server: one without watches is asked again. */
+  /** After a reconnect, asks a server without the Watch API again: it may have been upgraded. */
   reconnected(): void {
     if (!this.#isUnserved || this.#attempt !== undefined) return;
-    // The answer that follows is no further reason.
+    // Keeps `serverAnswered` from ringing again.
     this.#isServerAway = false;
     this.#alarm.ring();
   }
 
-  /** Hears how another call to the server failed. */
+  /** Records that another call to the server failed. */
   serverFailed(error: unknown): void {
     if (!hasCode(error, 'UNAVAILABLE', 'DEADLINE_EXCEEDED')) return;
     this.#isServerAway = true;
     this.#isToldOf = false;
   }
 
-  /** Hears that the server answered; after an outage it may be another one, worth a try at once. */
+  /** Retries at once when the server answers after an outage. */
   serverAnswered(): void {
     if (this.#isServerAway && this.#attempt === undefined) this.#alarm.ring();
     this.#isServerAway = false;
@@ -112,7 +112,7 @@ export class ServerWatch {
       if (hasCode(error, 'UNIMPLEMENTED')) return 'unserved';
       if (lastedMs() >= shortestMs) this.#backoff.reset();
       log.debug('The watch of the server was lost', { error, duration_ms: Math.round(lastedMs()) });
-      // Evicted or banned while it watched: a sync finds out which.
+      // The agent was evicted or banned: a sync finds out which.
       if (notices > 0 && isRefusal(error)) onChange();
       return 'lost';
     } finally {
@@ -123,7 +123,7 @@ export class ServerWatch {
   #pauseAfter(ending: Ending): number {
     switch (ending) {
       case 'moved':
-        // What rang is what moved it.
+        // `connected` has rung the alarm already.
         return forEverMs;
       case 'over':
         this.#backoff.reset();

@@ -21,9 +21,9 @@ const syncHoldMs = 5_000;
 const mintHoldMs = 30_000;
 
 /**
- * The first view in which `isEnough` holds. A caller that nothing matches is held while one sync
- * looks for its entry, which may be seconds old, then it is refused with NO_IDENTITY, or with UNAVAILABLE while an
- * attestor fails; one whose entry has no SVID yet is held longer, then it hears UNAVAILABLE with the reason.
+ * The first view in which `isEnough` holds. A caller without entries waits for one sync, then gets
+ * NO_IDENTITY, or UNAVAILABLE while an attestor fails. A caller whose entry has no SVID yet waits
+ * longer, then gets UNAVAILABLE with the reason.
  */
 export async function firstView(
   caller: HeldCaller,
@@ -94,7 +94,7 @@ export function refusalOf(caller: HeldCaller): SpiffeError {
   return new SpiffeError('UNAVAILABLE', `identity is not ready yet: ${pending.reason}`);
 }
 
-/** That nothing matches is certain only when every attestor has answered. */
+/** A caller is denied only when every attestor has answered. */
 export function strangerError({ isComplete }: Pick<HeldCaller, 'isComplete'>): SpiffeError {
   if (isComplete) return new SpiffeError('NO_IDENTITY', 'no identity issued');
   const text = 'a workload attestor failed, so that selectors may be missing';

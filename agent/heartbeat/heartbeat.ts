@@ -6,7 +6,7 @@ import { hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { Secret } from '../../common/secret/secret.ts';
 
-/** What the server gave the agent to report with. */
+/** The token and the endpoint for heartbeats. */
 export interface NodeTokenGrant {
   readonly token: Secret<string>;
   readonly expiresAtMs: number;
@@ -17,7 +17,7 @@ export interface NodeTokenGrant {
 
 type ReportPath = '/v1/heartbeat' | '/v1/evidence' | '/v1/events';
 
-/** What is reported; `events` are told once. */
+/** A report; each event is sent once. */
 export interface ReportFacts {
   heartbeat(): object;
   evidence(): object;
@@ -45,9 +45,9 @@ export interface HeartbeatOptions {
 /** A grant, with what this agent knows of it. */
 interface Held {
   readonly grant: NodeTokenGrant;
-  /** When to ask for another one. */
+  /** When to renew the grant. */
   readonly renewAtMs: number;
-  /** How many connections had been when it was given. */
+  /** The connection count when the grant was issued. */
   readonly connections: number;
   evidenceSent: boolean;
 }
@@ -58,8 +58,8 @@ const forEverMs = 2 ** 40;
 const spreadMs = 1_000;
 
 /**
- * Reports to the server now and then how the agent is. Nothing depends on it: whatever happens here,
- * the agent goes on, and a server that takes no reports is asked once for each connection.
+ * Reports the agent's status to the server at intervals. A failure here never affects the agent.
+ * A server that takes no reports is asked once for each connection.
  */
 export class Heartbeat {
   readonly #options: HeartbeatOptions;
@@ -87,8 +87,8 @@ export class Heartbeat {
   }
 
   /**
-   * The connection was lost and made anew, perhaps to a server that was restarted with another
-   * configuration. What is held stays good until it fails.
+   * The agent reconnected, perhaps to a server that was restarted with another
+   * configuration. The grant stays in use until it fails.
    */
   reconnected(): void {
     this.#connections++;
@@ -147,7 +147,7 @@ export class Heartbeat {
   async #send(held: Held, path: ReportPath, body: object, signal: AbortSignal): Promise<void> {
     const status = await this.#options.send(held.grant, path, body, signal);
     if (status >= 200 && status < 300) return;
-    // It was revoked, or the server lost it: the next try asks for another one.
+    // The token was revoked or lost: the next try asks for a new one.
     if (status === 401 && this.#held === held) this.#held = undefined;
     throw new SpiffeError('UNAVAILABLE', `the server answered ${path} with status ${status}`);
   }
@@ -160,7 +160,7 @@ export class Heartbeat {
       this.#isFailing = false;
       return forEverMs;
     }
-    // It may come from before a restart that moved the endpoint: the next try asks for another one.
+    // A restart may have moved the endpoint: the next try asks for a new grant.
     if (this.#held !== undefined && this.#held.connections < this.#connections)
       this.#held = undefined;
     const pauseMs = this.#backoff.next();

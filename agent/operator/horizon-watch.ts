@@ -10,14 +10,14 @@ interface HorizonWatchOptions {
   readonly metrics: Metrics;
 }
 
-/** The gauges follow this often; looking costs a walk over the cached SVIDs. */
+/** How often the gauges are updated; an update walks the cached SVIDs. */
 const lookMs = 30_000;
-/** While the server is away the log says so again after this long. */
+/** How often the warning is repeated during an outage. */
 const repeatMs = 600_000;
 
 /**
- * Publishes the outage horizon, and says in the log when the server goes away how long that can last.
- * Gauges hold moments, not spans: a span would be wrong between two looks.
+ * Publishes the outage horizon and, when the server goes away, logs how long identities will last.
+ * Gauges hold timestamps: a duration would be wrong between two updates.
  */
 export class HorizonWatch {
   readonly #options: HorizonWatchOptions;
@@ -42,7 +42,7 @@ export class HorizonWatch {
     );
   }
 
-  /** Looks now and then until the signal is aborted. */
+  /** Updates the gauges until the signal is aborted. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       this.look();
@@ -50,7 +50,7 @@ export class HorizonWatch {
     }
   }
 
-  /** Sets the gauges to what holds now. */
+  /** Updates the gauges. */
   look(): readonly OutageHorizon[] {
     const horizons = this.#options.horizons();
     const [own] = horizons;
@@ -64,12 +64,12 @@ export class HorizonWatch {
       this.#shown.add(trustDomain);
       gone.delete(trustDomain);
     }
-    // A series cannot be taken back: no alert fires for a moment that never comes.
+    // A series cannot be deleted, so it gets a time that fires no alert.
     for (const name of gone) this.#trust.set(Infinity, { trust_domain_id: name });
     return horizons;
   }
 
-  /** Hears of a good sync. */
+  /** Records a good sync. */
   synced(): void {
     const { clock, log } = this.#options;
     if (this.#first) this.look();
@@ -80,7 +80,7 @@ export class HorizonWatch {
     this.#awaySinceMs = undefined;
   }
 
-  /** Hears of a sync that failed. */
+  /** Records a failed sync. */
   failed(): void {
     const now = this.#options.clock.monotonic();
     const first = this.#awaySinceMs === undefined;

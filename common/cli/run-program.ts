@@ -24,7 +24,7 @@ interface ProgramConfig {
   readonly log: LogConfig;
   readonly telemetry: TelemetryConfig;
   readonly healthChecks: HealthChecksConfig;
-  /** Profiles are served there; undefined when they are not. */
+  /** The port for profiles; undefined when profiling is off. */
   readonly profilingPort?: number;
   readonly warnings: readonly string[];
 }
@@ -48,12 +48,12 @@ interface RunningProgram {
   reconfigure(): Promise<void>;
 }
 
-/** A program that runs until it is told to end; the texts are those of its log. */
+/** A program that runs until it is told to end; the strings are log messages. */
 export interface Program {
   /** As `Lifecycle` names it. */
   readonly name: string;
   readonly config: ProgramConfig;
-  /** Said with each of the configuration's warnings. */
+  /** The log message for a configuration warning. */
   readonly warning: string;
   readonly starting: readonly [message: string, fields: LogFields];
   readonly stopped: string;
@@ -65,8 +65,8 @@ export interface Program {
 }
 
 /**
- * Runs a program until SIGINT or SIGTERM and resolves with its exit code: log, metrics, health checks,
- * the program, and the same backwards. A program that still starts is live and not ready. Throws only
+ * Starts log, metrics, health checks and the program, stops them in reverse at SIGINT or SIGTERM, and
+ * resolves with the exit code. A program that still starts is live and not ready. Throws only
  * when the log cannot be opened.
  */
 export async function runProgram(program: Program, io: CliIo): Promise<number> {
@@ -116,7 +116,7 @@ export async function runProgram(program: Program, io: CliIo): Promise<number> {
       return exitCodes.ok;
     }
     log.error(program.crashed, { error });
-    // As SPIRE's, the log alone says it, unless the log is in a file that nobody who starts a program sees.
+    // Whoever starts the program does not see a log file, so stderr gets the error too.
     if (config.log.file !== undefined) io.stderr.write(`${messageWithCauses(error)}\n`);
     await lifecycle.stop();
     return exitCodes.failed;

@@ -22,7 +22,7 @@ interface PluginSessionOptions {
   /** Where the host's socket is made; only we and the plugin may enter it. */
   readonly folder: string;
   readonly hostServices: HostServices;
-  /** Hears what the plugin writes after its handshake; SPIRE drops it. */
+  /** Receives the plugin's output after its handshake; SPIRE drops it. */
   readonly onOutput: (text: string) => void;
   readonly log: Logger;
   readonly clock: Clock;
@@ -35,9 +35,9 @@ export interface PluginSession {
   readonly channel: Channel;
   /** The full names of what the plugin serves. */
   readonly services: readonly string[];
-  /** Says goodbye in go-plugin's order; what fails is of no interest any more. */
+  /** Shuts the plugin down in go-plugin's order; never throws. */
   shutdown(): Promise<void>;
-  /** Drops it without a word, for a plugin that is gone. */
+  /** Closes the session of a plugin that has exited. */
   close(): Promise<void>;
 }
 
@@ -105,7 +105,7 @@ async function announce(channel: Channel, address: string, signal: AbortSignal):
   await stream.send({ service_id: hostServiceId, network: 'unix', address });
 }
 
-/** It must be read, or a plugin that writes much stands still. */
+/** A plugin blocks when its output is not read. */
 function drainOutput(
   channel: Channel,
   onOutput: (text: string) => void,
@@ -128,7 +128,7 @@ async function farewell(channel: Channel, log: Logger): Promise<void> {
     // Plugins of older SDKs do not have it.
     if (!hasCode(error, 'UNIMPLEMENTED')) log.error('Failed to deinitialize plugin', { error });
   }
-  // It answers and is gone, or is gone without an answer.
+  // The plugin may exit before it answers.
   await channel
     .unary(goPluginService.Shutdown, {}, { timeoutMs: shutdownMs })
     .catch(() => undefined);
@@ -138,7 +138,7 @@ async function readAll<T>(messages: AsyncIterable<T>, onMessage: (message: T) =>
   try {
     for await (const message of messages) onMessage(message);
   } catch {
-    // The plugin ended, or never had the service: whoever waits for its process hears of that.
+    // The plugin lacks the service, or exited; the watcher of its process reports an exit.
   }
 }
 

@@ -8,9 +8,9 @@ interface TrackedProcess {
   readonly pid: number;
   readonly uid: number;
   readonly gid: number;
-  /** The same for connections of one process and of no other, ever; absent where the kernel cannot tell. */
+  /** Identifies the process and is never reused; absent where the kernel cannot tell. */
   readonly process?: string;
-  /** Whose share of what there is for all it uses up: its container's. Absent for a process in none. */
+  /** The container whose limits the process counts against; absent outside containers. */
   readonly share?: string;
   /** False once the process that connected is gone, even if its pid was taken over. */
   isAlive(): boolean;
@@ -28,10 +28,10 @@ export interface PeerTracker {
 /** Start time of a process in clock ticks since boot, or undefined when it is gone. */
 type FindStartTime = (pid: number) => string | undefined;
 
-/** The container that a process is in, by any name that is its own; undefined for none. */
+/** A unique name for the container of a process; undefined outside containers. */
 export type FindShare = (pid: number) => string | undefined;
 
-/** No caller outside the pid namespace of this process can be told from another. */
+/** Callers outside our pid namespace cannot be told apart. */
 export class HiddenCallerError extends SpiffeError {
   constructor() {
     super(
@@ -145,8 +145,8 @@ export function createCallerReader(native: NativePeerCalls = loadNativePeerCalls
 }
 
 /**
- * What was read is of the process that connected only if it lives still. One that connects and ends would
- * otherwise leave its connection to whoever inherited it, in nobody's container.
+ * What /proc says describes the caller only while the caller lives. A process that connects and exits
+ * would otherwise leave its connection to a child, counted for no container.
  */
 function shareOf(pid: number, isAlive: () => boolean, find?: FindShare): string | undefined {
   if (find === undefined) return undefined;

@@ -2,7 +2,7 @@ import type { Init } from '../../proto/gen/runtime.js';
 import type { SpiffeId } from '../spiffe/spiffe-id.ts';
 import type { EncodedParts } from './encoded-parts.ts';
 
-/** What may be encoded as a message: any part of it; decoded messages have all their fields. */
+/** A message to encode may omit fields; a decoded message has all of them. */
 export type { Init } from '../../proto/gen/runtime.js';
 
 /** Encodes and decodes one protobuf message; the generated classes of proto/gen satisfy it. */
@@ -18,7 +18,7 @@ export interface Codec<T> {
 }
 
 export interface PartsDecoder<T> {
-  /** Bytes that it keeps at the moment. */
+  /** Bytes that the decoder holds now. */
   readonly heldBytes: number;
   /** The next bytes, in order; valid during the call only. */
   push(part: Uint8Array): void;
@@ -44,9 +44,9 @@ export interface LocalPeer {
   readonly pid: number;
   readonly uid: number;
   readonly gid: number;
-  /** The same for connections of one process and of no other, ever; absent where the kernel cannot tell. */
+  /** Identifies the process and is never reused; absent where the kernel cannot tell. */
   readonly process?: string;
-  /** Its container or pod, which uses up one share of what there is for all; absent outside of any. */
+  /** The container or pod whose limits the process counts against; absent outside both. */
   readonly share?: string;
   /** False once the process that connected is gone, even if its pid was taken over. */
   isAlive(): boolean;
@@ -70,7 +70,7 @@ export interface RemotePeer {
 /** Who the far end proved to be, read once when the connection began. */
 export interface PeerIdentity {
   readonly spiffeId: SpiffeId;
-  /** Of the leaf that was presented, decimal. */
+  /** The serial of the presented leaf, decimal. */
   readonly serialNumber: string;
   readonly notAfterMs: number;
 }
@@ -101,21 +101,21 @@ export type UnaryHandler<Request, Response> = (
 
 /** The server's end of a streaming call. Returning ends it with OK, throwing with the error's status. */
 export interface ServerStream<Request, Response> extends Call {
-  /** What is read here is not given to a receiver. */
+  /** A message read here does not reach a receiver. */
   readonly messages: AsyncIterable<Request>;
-  /** Hands messages on as they come, at the price of a few words for as long as the stream lives; once. */
+  /** Pushes messages to `receiver`, with less memory per stream than `messages`. Call it once. */
   receive(receiver: MessageReceiver<Request>): void;
   /**
    * One in flight: resolves when the transport took the message, rejects when the stream is gone;
-   * undefined when it is taken already.
+   * undefined when the transport took it at once.
    */
   send(message: Init<Response> | Encoded | EncodedParts): Promise<void> | undefined;
 }
 
 export interface MessageReceiver<Message> {
-  /** What it throws comes back in `ended`. */
+  /** A thrown error is passed to `ended`. */
   message(message: Message): void;
-  /** Called once: no more messages come, without an error because the caller has sent all. */
+  /** Called once, after the last message; without an error when the caller half-closed. */
   ended(error?: unknown): void;
 }
 
@@ -141,8 +141,8 @@ export type Interceptor = (
 /** A call on its way to its handler. */
 export interface InterceptedCall extends Call {
   /**
-   * Runs `after` once when the call is over, with what its handler failed with; the server waits for the peer to
-   * take the answer. An interceptor that awaits `next` instead keeps a frame for as long as a stream lives.
+   * Runs `after` once, with the handler's error if any, when the call is over and the peer has taken
+   * the answer. An interceptor that awaits `next` instead keeps a frame for as long as a stream lives.
    */
   whenOver(after: AfterCall): void;
 }

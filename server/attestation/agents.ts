@@ -7,7 +7,7 @@ import type { Agent, AgentPruning } from '../datastore/datastore.ts';
 import type { AgentIndex } from '../memory/agent-index.ts';
 import { provenKey, type AgentSigner, type AgentSvid } from './attestation.ts';
 
-/** What the server remembers of agents; the datastore does. */
+/** The part of the datastore that holds agents. */
 interface AgentMemory {
   find(id: SpiffeId): Promise<Agent | undefined>;
   promote(id: SpiffeId, serialNumber: string, nowMs: number): Promise<boolean>;
@@ -66,13 +66,13 @@ export class Agents {
     try {
       await this.#authorizeByStore(svid);
     } catch (error) {
-      // A renewed X509-SVID is good from memory too; that it is in use is written down another time.
+      // Memory suffices to accept a renewed X509-SVID; a later call records its use.
       const isRenewed = known?.newSerialNumber === svid.serialNumber && !this.#isOutdated(known);
       if (!isRenewed || !hasCode(error, 'STORAGE_UNAVAILABLE')) throw error;
     }
   }
 
-  /** Another server may have attested, renewed or evicted it a moment ago. */
+  /** Another server may just have attested, renewed or evicted the agent. */
   async #authorizeByStore(svid: PresentedSvid): Promise<void> {
     const agent = await this.#options.store.find(svid.spiffeId);
     if (agent === undefined) throw refusal('AGENT_NOT_ATTESTED', svid.spiffeId, 'is not attested');
@@ -87,7 +87,7 @@ export class Agents {
     );
   }
 
-  /** The selectors its attestation found, for the entries it may serve. */
+  /** The node selectors of an agent; they decide which entries it serves. */
   selectorsOf(id: SpiffeId): readonly Selector[] {
     return this.#options.index.get(id)?.selectors ?? none;
   }
@@ -155,7 +155,7 @@ export class Agents {
     return this.#options.bindings?.mustReattest(agent) ?? false;
   }
 
-  /** Unless it only seems so: another server may know a version that is not in memory here. */
+  /** Memory may be behind: another server may know a newer version of the profile. */
   async #refuseOutdated(agent: Agent): Promise<void> {
     await this.#options.follower.catchUp();
     if (!this.#isOutdated(agent)) return;
@@ -170,7 +170,7 @@ export class Agents {
     const { store, clock, follower } = this.#options;
     const promoted = await store.promote(svid.spiffeId, svid.serialNumber, clock.now());
     await follower.catchUp();
-    // Two first uses at once: the one that lost finds it done.
+    // Of two concurrent first uses, the loser finds the work done.
     return promoted || (await store.find(svid.spiffeId))?.serialNumber === svid.serialNumber;
   }
 }
@@ -192,5 +192,5 @@ function notFound(): SpiffeError {
   return new SpiffeError('NOT_FOUND', 'agent not found');
 }
 
-/** One object, so that what is remembered of an agent without selectors is found again. */
+/** One shared object, so that caches keyed by selectors hit for agents without any. */
 const none: readonly Selector[] = [];

@@ -45,7 +45,7 @@ interface AttestationStore {
   ): Promise<AttestOutcome>;
 }
 
-/** The enrollment profiles' part in it; server/enrollment plays it. */
+/** The enrollment checks; server/enrollment implements them. */
 interface AttestationGate {
   /**
    * Throws when no agent may come this way. Nothing is enrolled where no profile has a say; `recorded` is
@@ -55,7 +55,7 @@ interface AttestationGate {
     type: string,
     attestation: NodeAttestation,
   ): { readonly enrolled?: Enrolled; readonly recorded: () => void };
-  /** Told when one that was let in did not become an agent after all. */
+  /** Called when an admitted node fails to become an agent. */
   notAdmitted(enrolled: Enrolled, error: unknown): void;
   /** Why the datastore did not record an enrolled agent. */
   refusal(outcome: AttestOutcome, enrolled: Enrolled): SpiffeError | undefined;
@@ -83,7 +83,7 @@ export interface AttestationRequest extends NodeAddress {
 export interface Attested {
   readonly svid: AgentSvid;
   readonly reattestable: boolean;
-  /** By which profile it was enrolled. */
+  /** The profile that enrolled the agent. */
   readonly audit: LogFields;
 }
 
@@ -93,7 +93,7 @@ export interface Attested {
  */
 export class Attestation {
   readonly #options: AttestationOptions;
-  /** For what strangers cause. */
+  /** Logs what strangers cause. */
   readonly #boundedLog: Logger;
 
   constructor(options: AttestationOptions) {
@@ -109,7 +109,7 @@ export class Attestation {
     try {
       return await this.#attest(request, challenge, signal);
     } catch (error) {
-      // The gate wrote why it refused; of one who went away there is nothing to say.
+      // The gate has logged its refusal, and a caller that left needs no line.
       const isWritten = error instanceof EnrollmentRefusal || signal.aborted;
       if (!isWritten) this.#boundedLog.warn('Agent attestation failed', failureOf(request, error));
       throw error;
@@ -223,7 +223,7 @@ function failureOf({ type, address }: AttestationRequest, error: unknown): LogFi
   return { attestor: type.slice(0, 64), error, ...(address !== undefined && { address }) };
 }
 
-/** SPIRE 1.15: the text for a token that is unknown, also because it was used. */
+/** SPIRE 1.15: the text for an unknown or used token. */
 export function unknownToken(): SpiffeError {
   return new SpiffeError(
     'JOIN_TOKEN_INVALID',
@@ -246,7 +246,7 @@ export function provenKey(csrDer: Uint8Array): Uint8Array {
   }
 }
 
-/** Why a token admits nobody but for its age; the node is not told which it was. */
+/** Why a token is refused, other than expiry; the node is not told the reason. */
 const tokenRefusals: ReadonlySet<AttestOutcome> = new Set([
   'token_unknown',
   'token_wrong',

@@ -16,7 +16,7 @@ interface AuthorizerOptions {
   };
 }
 
-/** As what a caller was let in, and by which source; for the audit log. */
+/** The role that admitted a caller, and its source; for the audit log. */
 export interface Authorization {
   readonly as: 'nobody' | 'local' | 'admin' | 'agent' | 'downstream';
   readonly via: '' | 'transport' | 'config' | 'entries' | 'datastore';
@@ -65,7 +65,7 @@ export class Authorizer {
   }
 }
 
-/** Lets a call through when its caller may make it. `admitted` hears as what. */
+/** Lets an authorized call through, and passes the caller's role to `admitted`. */
 export function authorizationInterceptor(
   authorizer: Authorizer,
   admitted: (call: Call, authorization: Authorization) => void,

@@ -22,7 +22,7 @@ interface ServerHealth {
 }
 
 /**
- * The checks under SPIRE's names. Other than in SPIRE an outage of the database or a failed rotation
+ * The checks under SPIRE's names. Unlike in SPIRE, an outage of the database or a failed rotation
  * makes the server not ready, but leaves it live: a restart would mend neither.
  */
 export function serverChecks(
@@ -41,7 +41,7 @@ export function serverChecks(
   };
 }
 
-/** One that is frozen must not hold up the check for so long that it counts as dead. */
+/** A frozen database must not delay the check until the server counts as dead. */
 async function checkDatastore({
   datastoreFailure,
   pingDatastore,
@@ -53,7 +53,7 @@ async function checkDatastore({
   const late = clock.sleep(longestPingMs, answered.signal).then(() => {
     throw new Error('database does not answer');
   });
-  // Whoever comes second is of no interest.
+  // The loser of the race is ignored.
   late.catch(() => undefined);
   try {
     await Promise.race([pingDatastore(), late]);

@@ -19,7 +19,7 @@ import { hostAndPort } from '../../text/host-port.ts';
 
 /** A channel that can be told that its credentials have changed. */
 export interface RpcChannel extends Channel {
-  /** New calls use a new connection, with the credentials of now; calls under way finish on the old one. */
+  /** New calls use a new connection with the current credentials; calls under way finish on the old one. */
   reconnect(): void;
 }
 
@@ -37,7 +37,7 @@ export interface TlsDialOptions extends DialOptions {
   /** Asked at each handshake; undefined for no client certificate. */
   readonly credentials?: () => TlsCredentials | undefined;
   readonly verifyServer: VerifyServer;
-  /** Hears of each connection to a server that was verified, the first and each later one. */
+  /** Called for every connection to a verified server. */
   readonly onConnected?: () => void;
   readonly clock?: Clock;
 }
@@ -174,8 +174,8 @@ class GrpcChannel implements RpcChannel {
   }
 
   /**
-   * A connection on which a call found no answer in time may be dead without a sign: the other end was lost behind a
-   * load balancer, or a firewall forgot it. New calls get another one. Pings would tell sooner, but servers of
+   * After a call times out, its connection may be silently dead: a load balancer lost the server, or a
+   * firewall dropped the flow. New calls get a new connection. Pings would tell sooner, but servers of
    * grpc-go punish them.
    */
   #begin(): (code: grpcStatus | undefined) => void {
@@ -199,7 +199,7 @@ function clientOptions(options: DialOptions): ClientOptions {
     'grpc.max_reconnect_backoff_ms': options.longestRedialMs ?? 5000,
     // A server that was moved has another address under its name: by default that is seen after 30 s.
     'grpc.dns_min_time_between_resolutions_ms': 5000,
-    // TXT records are not asked, as SPIRE's agent does not.
+    // Like SPIRE's agent, we look up no TXT records.
     'grpc.service_config_disable_resolution': 1,
     'grpc.service_config': JSON.stringify({ loadBalancingConfig: [{ round_robin: {} }] }),
     // A proxy from the environment must not come between agent and server.

@@ -23,7 +23,7 @@ export class Connections {
   readonly #limits: RpcLimits;
   readonly #log: Logger;
   readonly #open = new Map<string, OpenConnection>();
-  /** Those whose far end has not said who it is. */
+  /** Connections whose peer is not authenticated. */
   readonly #strangers = new Strangers();
   readonly #peers = new Map<string, Peer>();
   readonly #perShare = new Map<string, number>();
@@ -49,9 +49,9 @@ export class Connections {
   }
 
   /**
-   * Takes charge of an accepted socket. When there are too many, one whose far end is nobody makes room:
-   * the oldest of the address that has most of them, so that a flood displaces itself. Throws
-   * ConnectionRefused when there is none: silent strangers cannot lock out the rest.
+   * Takes charge of an accepted socket. At the limit, closes the oldest unauthenticated connection of
+   * the address that has most of them, so that a flood displaces itself. Throws ConnectionRefused
+   * when all connections are authenticated.
    */
   add(socket: Socket): Connection {
     if (this.#open.size >= this.#limits.maxConnections) this.#makeRoom();
@@ -97,7 +97,7 @@ export class Connections {
     });
   }
 
-  /** Counts one that is refused before it costs us a TLS handshake. */
+  /** Refuses a connection before it costs a TLS handshake. */
   refuseHandshake(socket: Socket): void {
     this.#limited.inc({ limit: 'handshakes_per_address' });
     const text = `too many TLS handshakes of ${addressKey(socket.remoteAddress ?? '')}`;
@@ -129,7 +129,7 @@ export class Connections {
     this.#refusals.inc({ transport });
     const who = whoIs(this.#peers.get(socket.remoteAddress ?? ''));
     const fields = { transport, reason: messageOf(error), error: causeOf(error), ...who };
-    // One that is gone already (a health probe, say) is not worth a warning.
+    // A peer that has left (a health probe, say) is not worth a warning.
     const level = socket.destroyed || socket.readableEnded ? 'debug' : 'warn';
     this.#log[level]('Connection refused', fields);
     socket.destroy();
@@ -188,7 +188,7 @@ export class Connections {
   ): void {
     if ((counts.get(key) ?? 0) >= most) throw new ConnectionRefused(refusal);
     const open = this.#open.get(id);
-    // One that was closed meanwhile is nobody's any more.
+    // The connection has closed meanwhile.
     if (open === undefined) return;
     open.counts = open.counts.concat([[counts, key]]);
     change(counts, key, 1);
@@ -197,7 +197,7 @@ export class Connections {
   #makeRoom(): void {
     for (let id = this.#strangers.next(); id !== undefined; id = this.#strangers.next()) {
       const socket = this.#open.get(id)?.socket;
-      // Its close comes later than the next accept.
+      // The close event comes after the next accept.
       this.#forget(id);
       if (socket === undefined || socket.destroyed) continue;
       this.refuse(
@@ -216,12 +216,12 @@ export class Connections {
   }
 }
 
-/** What is known of a connection until it closes: one listener for all of it. */
+/** The state of an open connection; one close listener releases all of it. */
 interface OpenConnection {
   readonly id: string;
   readonly socket: Socket;
   readonly ending: AbortController;
-  /** Where it is counted, and under what. */
+  /** The counters and keys that count it. */
   counts: readonly (readonly [Map<string, number>, string])[];
 }
 

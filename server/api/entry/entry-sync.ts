@@ -8,8 +8,8 @@ type Request = spire.api.server.entry.v1.SyncAuthorizedEntriesRequest;
 type Response = spire.api.server.entry.v1.SyncAuthorizedEntriesResponse;
 
 /**
- * SPIRE's delta protocol: few entries are sent at once; of many, or of large ones, first the revisions, then those that
- * the agent asks for. The entries are those of the moment the stream was opened.
+ * SPIRE's delta protocol: a small list is sent whole; a large list as revisions, then the entries that
+ * the agent asks for. The stream serves the entries as they were when it opened.
  */
 export async function syncEntries(
   stream: ServerStream<Request, Response>,
@@ -29,7 +29,7 @@ export async function syncEntries(
     await stream.send(encoder.revisionPage(set, at, at + syncPageSize));
   }
   for (let next = await requests.next(); next.done !== true; next = await requests.next()) {
-    // Each once: a hundred thousand times the same large entry fits into one request.
+    // Deduplicated: one request could name a large entry a hundred thousand times.
     const wanted = [...new Set(next.value.ids)].flatMap((id) => set.get(id) ?? []);
     for (const page of encoder.syncPages(wanted, mask)) await stream.send(page);
   }

@@ -20,7 +20,7 @@ export interface X509SvidRequest {
   readonly publicKeyDer: Uint8Array;
   readonly ttlMs: number;
   readonly dnsNames?: readonly string[];
-  /** In place of the usual subject. */
+  /** Replaces the default subject. */
   readonly subjectDer?: Uint8Array;
 }
 
@@ -165,5 +165,5 @@ function resultOf(outcome: SigningOutcome | undefined): SignedSvid | SpiffeError
 }
 
 const sliceMs = 5;
-/** Of one call; more would not make the pool faster. */
+/** Per call; more would not make the pool faster. */
 const lanes = 8;
