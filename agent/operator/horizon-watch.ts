@@ -1,4 +1,5 @@
 import type { Clock } from '../../common/clock/clock.ts';
+import { repeat } from '../../common/lifecycle/repeat.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { Metrics } from '../../common/telemetry/metrics.ts';
 import type { OutageHorizon } from './outage-horizon.ts';
@@ -44,10 +45,8 @@ export class HorizonWatch {
 
   /** Updates the gauges until the signal is aborted. */
   async run(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      this.look();
-      await this.#options.clock.sleep(lookMs, signal).catch(() => undefined);
-    }
+    this.look();
+    await repeat({ clock: this.#options.clock, everyMs: lookMs, signal }, () => this.look());
   }
 
   /** Updates the gauges. */

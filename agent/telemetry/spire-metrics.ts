@@ -1,8 +1,9 @@
 import type { Clock } from '../../common/clock/clock.ts';
+import { repeat } from '../../common/lifecycle/repeat.ts';
 import type { Interceptor } from '../../common/rpc/contract.ts';
 import { goStatusName } from '../../common/rpc/status-name.ts';
-import { sanitizeLabel } from '../../common/telemetry/label-text.ts';
 import { CallCounters } from '../../common/telemetry/call-counters.ts';
+import { sanitizeLabel } from '../../common/telemetry/label-text.ts';
 import type { Metrics } from '../../common/telemetry/metrics.ts';
 import type { AttestWorkload } from '../callers/workload-attestation.ts';
 import type { ManagerServer } from '../manager/manager.ts';
@@ -108,10 +109,10 @@ export class SpireMetrics {
     });
     const uptime = metrics.gauge('uptime_in_ms', 'how long the agent runs');
     const startedMs = clock.monotonic();
-    while (!signal.aborted) {
-      uptime.set(clock.monotonic() - startedMs);
-      await clock.sleep(uptimeMs, signal).catch(() => undefined);
-    }
+    uptime.set(0);
+    await repeat({ clock, everyMs: uptimeMs, signal }, () =>
+      uptime.set(clock.monotonic() - startedMs),
+    );
   }
 
   #served(path: string): Served | undefined {

@@ -1,11 +1,12 @@
 import type { Clock } from '../../common/clock/clock.ts';
+import { repeat } from '../../common/lifecycle/repeat.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { Gauge, Metrics } from '../../common/telemetry/metrics.ts';
+import type { ProfileIndex } from '../memory/profile-index.ts';
 import type { EnrolledClusters } from './clusters.ts';
 import { findDrift, type Drift, type EnrolledAgent } from './drift.ts';
 import type { AgentEnrollment } from './profile.ts';
-import type { ProfileIndex } from '../memory/profile-index.ts';
 
 interface DriftWatchOptions {
   readonly profiles: ProfileIndex;
@@ -66,20 +67,15 @@ export class DriftWatch {
   /** Looks again and again until the signal. */
   async run(everyMs: number, signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#options;
-    for (;;) {
-      try {
-        await clock.sleep(everyMs, signal);
-      } catch {
-        // The server shuts down.
-        return;
-      }
+    const onFailure = (error: unknown) => log.warn('Failed to look for drift', { error });
+    await repeat({ clock, everyMs, signal, onFailure }, async () => {
       const { drifts } = await this.look(undefined, signal);
       if (drifts.length > 0) {
         log.warn('Agents or pods no longer match their enrollment profile', {
           count: drifts.length,
         });
       }
-    }
+    });
   }
 
   #agentsOf(profile: string): EnrolledAgent[] {

@@ -1,4 +1,5 @@
 import type { Clock } from '../../common/clock/clock.ts';
+import { repeat } from '../../common/lifecycle/repeat.ts';
 import type { Logger } from '../../common/log/logger.ts';
 
 export interface PruningTask {
@@ -17,27 +18,12 @@ export function startPruning(
   clock: Clock,
   log: Logger,
 ): void {
-  for (const task of tasks) void repeat(task, signal, clock, log);
-}
-
-async function repeat(
-  task: PruningTask,
-  signal: AbortSignal,
-  clock: Clock,
-  log: Logger,
-): Promise<void> {
-  for (;;) {
-    try {
-      await clock.sleep(task.everyMs, signal);
-    } catch {
-      // The server shuts down.
-      return;
-    }
-    try {
+  for (const task of tasks) {
+    const { everyMs, name } = task;
+    const onFailure = (error: unknown) => log.error('Failed to prune', { name, error });
+    void repeat({ clock, everyMs, signal, onFailure }, async () => {
       const count = await task.run();
-      if (count > 0) log.info('Pruned', { name: task.name, count });
-    } catch (error) {
-      log.error('Failed to prune', { name: task.name, error });
-    }
+      if (count > 0) log.info('Pruned', { name, count });
+    });
   }
 }

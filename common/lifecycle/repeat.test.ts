@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { FakeClock } from '../../testkit/fake-clock.ts';
+import { repeat } from './repeat.ts';
+
+const broken = new Error('broken');
+
+test('each failed run is reported, and the shutdown is not', async () => {
+  const clock = new FakeClock();
+  const ending = new AbortController();
+  const failures: unknown[] = [];
+  const onFailure = (error: unknown) => failures.push(error);
+  const loop = repeat({ clock, everyMs: 10, signal: ending.signal, onFailure }, () =>
+    Promise.reject(broken),
+  );
+  await clock.advance(29);
+  ending.abort();
+  await loop;
+  assert.deepEqual(failures, [broken, broken]);
+});
+
+test('without a handler a failed run ends the loop', async () => {
+  const clock = new FakeClock();
+  const { signal } = new AbortController();
+  const loop = repeat({ clock, everyMs: 10, signal }, () => Promise.reject(broken));
+  await Promise.all([assert.rejects(loop, broken), clock.advance(10)]);
+});
