@@ -107,4 +107,3 @@ export const agentFileSchema = z.strictObject({
 
 export type AgentFile = z.output<typeof agentFileSchema>;
 export type TelemetryConfig = AgentFile['telemetry'];
-export type HealthChecksConfig = AgentFile['health_checks'];

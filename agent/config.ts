@@ -1,4 +1,5 @@
 import { dirname, resolve, sep } from 'node:path';
+import type { HealthChecksConfig } from '../common/cli/listeners.ts';
 import type { Fault, FaultReport } from '../common/config/config-error.ts';
 import { decodeAround } from '../common/config/decode.ts';
 import { loadConfigFile } from '../common/config/load-config.ts';
@@ -15,7 +16,6 @@ import {
   agentFileSchema,
   type AgentBlock,
   type AgentFile,
-  type HealthChecksConfig,
   type TelemetryConfig,
 } from './config-schema.ts';
 import { ignoredKeys } from './config-warnings.ts';

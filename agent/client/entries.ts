@@ -1,9 +1,10 @@
-import type { Channel, ClientStream } from '../../common/rpc/contract.ts';
-import { entryService } from '../../common/rpc/services/entry.ts';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
+import type { Channel, ClientStream } from '../../common/rpc/contract.ts';
+import { entryService } from '../../common/rpc/services/entry.ts';
 import type { RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
 import type { spire } from '../../proto/gen/spire-api.js';
+import type { EntryChanges } from '../manager/cache.ts';
 import { entryFromProto, sameEntry } from './entry-mapping.ts';
 
 type SyncRequest = spire.api.server.entry.v1.SyncAuthorizedEntriesRequest;
@@ -14,12 +15,6 @@ export interface KnownEntries {
   readonly entryCount: number;
   findEntry(entryId: string): RegistrationEntry | undefined;
   entryIds(): Iterable<string>;
-}
-
-/** What differs from it at the server. */
-export interface EntryChanges {
-  readonly changed: readonly RegistrationEntry[];
-  readonly removed: readonly string[];
 }
 
 /** Deadline of the whole exchange; SPIRE's agent gives 30 s too. */

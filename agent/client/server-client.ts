@@ -8,38 +8,14 @@ import { serverWatchService } from '../../common/rpc/services/server-watch.ts';
 import { svidService } from '../../common/rpc/services/svid.ts';
 import { Secret } from '../../common/secret/secret.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
+import type { JwtSvid } from '../../common/spiffe/jwt-svid.ts';
 import { parseSpiffeId, type SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
+import type { NodeTokenGrant } from '../heartbeat/heartbeat.ts';
+import type { EntryChanges } from '../manager/cache.ts';
+import type { MintOutcome, MintRequest } from '../manager/minting.ts';
 import { bundleFromProto } from './bundle-mapping.ts';
-import {
-  getAuthorizedEntries,
-  syncAuthorizedEntries,
-  type EntryChanges,
-  type KnownEntries,
-} from './entries.ts';
-
-interface MintRequest {
-  readonly entryId: string;
-  readonly csrDer: Uint8Array;
-}
-
-type MintOutcome = { readonly chainDer: readonly Uint8Array[] } | { readonly error: string };
-
-interface JwtSvidAnswer {
-  readonly token: string;
-  /** The token's subject; the server may have renamed the entry since the last sync. */
-  readonly spiffeId: SpiffeId;
-  readonly issuedAtMs: number;
-  readonly expiresAtMs: number;
-}
-
-interface IssuedToken {
-  readonly token: Secret<string>;
-  readonly expiresAtMs: number;
-  /** `host:port`; without a host it is the server's. */
-  readonly endpoint: string;
-  readonly heartbeatIntervalMs: number;
-}
+import { getAuthorizedEntries, syncAuthorizedEntries, type KnownEntries } from './entries.ts';
 
 interface ServerClientOptions {
   readonly log: Logger;
@@ -116,7 +92,7 @@ export class ServerClient {
     entryId: string,
     audience: readonly string[],
     signal: AbortSignal,
-  ): Promise<JwtSvidAnswer> {
+  ): Promise<JwtSvid> {
     const request = { entry_id: entryId, audience };
     const { svid } = await this.#with((channel) =>
       channel.unary(svidService.NewJWTSVID, request, { signal, timeoutMs }),
@@ -150,8 +126,11 @@ export class ServerClient {
     );
   }
 
-  /** A token to report with. Throws UNIMPLEMENTED where the server takes no reports. */
-  async issueNodeToken(signal: AbortSignal): Promise<IssuedToken> {
+  /**
+   * A token for heartbeats; an endpoint without a host is on the server. Throws UNIMPLEMENTED where
+   * the server takes no reports.
+   */
+  async issueNodeToken(signal: AbortSignal): Promise<NodeTokenGrant> {
     const answer = await this.#with((channel) =>
       channel.unary(nodeTokenService.IssueNodeToken, {}, { signal, timeoutMs }),
     );

@@ -1,10 +1,11 @@
-import { hasCode, messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Clock } from '../../common/clock/clock.ts';
+import { hasCode, messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Call, Peer, ServedMethod, ServerStream } from '../../common/rpc/contract.ts';
 import { serveStream, serveUnary } from '../../common/rpc/serve.ts';
 import { delegatedIdentityService } from '../../common/rpc/services/delegated-identity.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { IdentityView } from '../../common/spiffe/identity-view.ts';
+import type { JwtSvid } from '../../common/spiffe/jwt-svid.ts';
 import type { RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
 import type { Selector } from '../../common/spiffe/selector.ts';
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
@@ -14,10 +15,9 @@ import {
   jwtSvidMessage,
   x509BundlesMessage,
   x509SvidsMessage,
-  type DelegatedJwtSvid,
 } from './delegated-messages.ts';
-import type { RefusalLog } from './refusal-log.ts';
 import { subjectOf, type Subject, type SubjectSources } from './delegated-subject.ts';
+import type { RefusalLog } from './refusal-log.ts';
 
 /** A caller of the admin socket. */
 interface Delegate {
@@ -39,7 +39,7 @@ interface DelegatedIdentityOptions extends SubjectSources {
   readonly fetchJwtSvid: (
     entry: RegistrationEntry,
     audience: readonly string[],
-  ) => Promise<DelegatedJwtSvid>;
+  ) => Promise<JwtSvid>;
   readonly clock: Clock;
   readonly refusals: Pick<RefusalLog, 'refused'>;
   readonly metrics: Metrics;

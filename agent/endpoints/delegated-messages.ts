@@ -1,5 +1,6 @@
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { IdentityView } from '../../common/spiffe/identity-view.ts';
+import type { JwtSvid } from '../../common/spiffe/jwt-svid.ts';
 import type { RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
 import { pathOf, trustDomainOf, type SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import { trustDomainId } from '../../common/spiffe/trust-domain.ts';
@@ -7,14 +8,6 @@ import { encodeJwks } from '../../common/x509/bundle-document.ts';
 import { spire } from '../../proto/gen/spire-api.js';
 
 const { v1 } = spire.api.agent.delegatedidentity;
-
-/** A JWT-SVID with its times. */
-export interface DelegatedJwtSvid {
-  readonly token: string;
-  readonly spiffeId: SpiffeId;
-  readonly issuedAtMs: number;
-  readonly expiresAtMs: number;
-}
 
 /** Encodes the X509-SVIDs of the entries that `isShown` lets through. */
 export function x509SvidsMessage(
@@ -53,7 +46,7 @@ export function jwtBundlesMessage(bundles: readonly Bundle[]): Uint8Array {
 
 export function jwtSvidMessage(
   { hint }: RegistrationEntry,
-  { expiresAtMs, issuedAtMs, spiffeId, token }: DelegatedJwtSvid,
+  { expiresAtMs, issuedAtMs, spiffeId, token }: JwtSvid,
 ) {
   return {
     token,

@@ -1,19 +1,9 @@
-import { sameX509Authorities, type Bundle } from '../../common/spiffe/bundle.ts';
-import type { RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
+import { sameX509Authorities } from '../../common/spiffe/bundle.ts';
 import type { Selector } from '../../common/spiffe/selector.ts';
-import { trustDomainId, type TrustDomain } from '../../common/spiffe/trust-domain.ts';
+import { trustDomainId } from '../../common/spiffe/trust-domain.ts';
 import type { X509Svid } from '../../common/spiffe/x509-svid.ts';
+import type { StoredRecord } from '../manager/cache.ts';
 import type { StoredSvid } from './svid-store.ts';
-
-/** What the agent has for one entry with `store_svid`. */
-export interface StoreRecord {
-  readonly entry: RegistrationEntry;
-  /** Absent until the server has signed it. */
-  readonly svid: X509Svid | undefined;
-  readonly bundle: Bundle;
-  /** Of the trust domains that the entry federates with, those that are known. */
-  readonly federated: ReadonlyMap<TrustDomain, Bundle>;
-}
 
 /** Which store keeps an entry, and where. */
 export interface StoreLocation {
@@ -38,7 +28,7 @@ export function sameLocation(a: StoreLocation, b: StoreLocation): boolean {
 }
 
 /** True when a store that holds `stored` already holds what there is now. JWT keys are not stored. */
-export function isStored(stored: StoreRecord, now: StoreRecord): boolean {
+export function isStored(stored: StoredRecord, now: StoredRecord): boolean {
   return (
     stored.entry === now.entry &&
     stored.svid === now.svid &&
@@ -56,7 +46,7 @@ export function isStored(stored: StoreRecord, now: StoreRecord): boolean {
  * stores of SPIRE fail on it for ever.
  */
 export function contentOf(
-  { bundle, entry, federated }: StoreRecord,
+  { bundle, entry, federated }: StoredRecord,
   svid: X509Svid,
   { metadata }: StoreLocation,
 ): StoredSvid {

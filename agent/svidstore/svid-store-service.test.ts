@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FakeClock } from '../../testkit/fake-clock.ts';
-import { entryOf } from '../../testkit/registration.ts';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { silentLogger } from '../../common/log/logger.ts';
 import { Secret } from '../../common/secret/secret.ts';
-import { parseSpiffeId } from '../../common/spiffe/spiffe-id.ts';
-import { parseTrustDomain, type TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { Selector } from '../../common/spiffe/selector.ts';
+import { parseSpiffeId } from '../../common/spiffe/spiffe-id.ts';
+import { parseTrustDomain, type TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import type { X509Svid } from '../../common/spiffe/x509-svid.ts';
-import type { StoreRecord } from './store-plan.ts';
+import { FakeClock } from '../../testkit/fake-clock.ts';
+import { entryOf } from '../../testkit/registration.ts';
+import type { StoredRecord } from '../manager/cache.ts';
 import { SvidStoreService } from './svid-store-service.ts';
 import type { StoredSvid, SvidStore } from './svid-store.ts';
 
@@ -41,9 +41,9 @@ const svidOf = (serialNumber: string): X509Svid => ({
 
 function recordOf(
   id: string,
-  more: Partial<StoreRecord> = {},
+  more: Partial<StoredRecord> = {},
   values = [`name:${id}`],
-): StoreRecord {
+): StoredRecord {
   return {
     entry: storedEntry(
       id,
@@ -60,7 +60,7 @@ class World {
   readonly clock = new FakeClock();
   readonly calls: string[] = [];
   readonly contents: StoredSvid[] = [];
-  records: readonly StoreRecord[] | undefined = [];
+  records: readonly StoredRecord[] | undefined = [];
   fail: (call: string) => Error | undefined = () => undefined;
   wait: (call: string) => Promise<undefined> | undefined = () => undefined;
   readonly #ending = new AbortController();
@@ -114,8 +114,8 @@ test('each entry is put once, in the order of its ID, and again after whatever o
   world.records = [recordOf('b'), a];
   assert.deepEqual(await world.after(5_000), ['put vault name:a', 'put vault name:b']);
   assert.deepEqual(await world.after(60_000), []);
-  const b = world.records[0] as StoreRecord;
-  const changes: Partial<StoreRecord>[] = [
+  const b = world.records[0] as StoredRecord;
+  const changes: Partial<StoredRecord>[] = [
     { svid: svidOf('2') },
     { bundle: bundleOf(own, 'root', 'next') },
     { entry: { ...a.entry, revisionNumber: 1 } },
@@ -219,7 +219,7 @@ test('without an X509-SVID nothing is put; what cannot be put waits longer each 
   await world.stop();
 });
 
-const unusable: readonly [string, StoreRecord][] = [
+const unusable: readonly [string, StoredRecord][] = [
   ['no selectors', { ...recordOf('a'), entry: storedEntry('a', []) }],
   [
     'selectors of two types',

@@ -5,20 +5,14 @@ import { formatDuration } from '../../common/config/duration.ts';
 import { hasCode } from '../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
-import {
-  contentOf,
-  isStored,
-  locate,
-  sameLocation,
-  type StoreLocation,
-  type StoreRecord,
-} from './store-plan.ts';
+import type { StoredRecord } from '../manager/cache.ts';
+import { contentOf, isStored, locate, sameLocation, type StoreLocation } from './store-plan.ts';
 import type { SvidStore } from './svid-store.ts';
 
 interface SvidStoreServiceOptions {
   readonly stores: readonly SvidStore[];
   /** What there is to be stored now; undefined before the agent knows. */
-  readonly records: () => readonly StoreRecord[] | undefined;
+  readonly records: () => readonly StoredRecord[] | undefined;
   readonly clock: Clock;
   readonly log: Logger;
   readonly random?: RandomUnit;
@@ -27,7 +21,7 @@ interface SvidStoreServiceOptions {
 /** What is known of one entry in its store. */
 interface Tracked {
   /** What the store holds; absent when it holds nothing of ours. */
-  stored?: { readonly record: StoreRecord; readonly location: StoreLocation };
+  stored?: { readonly record: StoredRecord; readonly location: StoreLocation };
   readonly retry: Backoff;
   /** On the monotonic clock. */
   notBeforeMs: number;
@@ -47,7 +41,7 @@ export class SvidStoreService {
   readonly #tracked = new Map<string, Tracked>();
   readonly #alarm: Alarm;
   /** What there was to be stored at the last look. */
-  #current: ReadonlyMap<string, StoreRecord> = new Map();
+  #current: ReadonlyMap<string, StoredRecord> = new Map();
   /** Stores that are at work, and the entries they have in hand. */
   readonly #lanes = new Map<string, Promise<void>>();
   readonly #working = new Set<string>();
@@ -134,7 +128,7 @@ export class SvidStoreService {
     return fresh;
   }
 
-  async #store(record: StoreRecord, tracked: Tracked, signal: AbortSignal): Promise<void> {
+  async #store(record: StoredRecord, tracked: Tracked, signal: AbortSignal): Promise<void> {
     const { entry, svid } = record;
     if (tracked.stored !== undefined && isStored(tracked.stored.record, record)) return;
     if (this.#isWaiting(tracked, entry)) return;

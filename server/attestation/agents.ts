@@ -1,6 +1,7 @@
 import type { Clock } from '../../common/clock/clock.ts';
 import { hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
+import type { PeerIdentity } from '../../common/rpc/contract.ts';
 import type { Selector } from '../../common/spiffe/selector.ts';
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { Agent, AgentPruning } from '../datastore/datastore.ts';
@@ -34,13 +35,6 @@ interface AgentsOptions {
   readonly log: Logger;
 }
 
-/** The X509-SVID that a caller presented. */
-interface PresentedSvid {
-  readonly spiffeId: SpiffeId;
-  readonly serialNumber: string;
-  readonly notAfterMs: number;
-}
-
 /**
  * The life of an agent after it was attested. An agent is active while it presents the X509-SVID that
  * was recorded last; a renewed one takes over when it is first used; a banned agent has neither.
@@ -56,7 +50,7 @@ export class Agents {
    * Resolves when the caller is an active agent. Costs no query unless memory and caller disagree.
    * Throws AGENT_EXPIRED, AGENT_NOT_ATTESTED, AGENT_BANNED, AGENT_NOT_ACTIVE or AGENT_MUST_REATTEST.
    */
-  async authorize(svid: PresentedSvid): Promise<void> {
+  async authorize(svid: PeerIdentity): Promise<void> {
     const { clock, index } = this.#options;
     if (clock.now() > svid.notAfterMs) {
       throw refusal('AGENT_EXPIRED', svid.spiffeId, 'SVID is expired');
@@ -73,7 +67,7 @@ export class Agents {
   }
 
   /** Another server may just have attested, renewed or evicted the agent. */
-  async #authorizeByStore(svid: PresentedSvid): Promise<void> {
+  async #authorizeByStore(svid: PeerIdentity): Promise<void> {
     const agent = await this.#options.store.find(svid.spiffeId);
     if (agent === undefined) throw refusal('AGENT_NOT_ATTESTED', svid.spiffeId, 'is not attested');
     if (agent.serialNumber === '') throw refusal('AGENT_BANNED', svid.spiffeId, 'is banned');
@@ -166,7 +160,7 @@ export class Agents {
     );
   }
 
-  async #promote(svid: PresentedSvid): Promise<boolean> {
+  async #promote(svid: PeerIdentity): Promise<boolean> {
     const { store, clock, follower } = this.#options;
     const promoted = await store.promote(svid.spiffeId, svid.serialNumber, clock.now());
     await follower.catchUp();

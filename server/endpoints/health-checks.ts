@@ -1,12 +1,6 @@
 import type { Clock } from '../../common/clock/clock.ts';
 import { messageOf } from '../../common/errors/spiffe-error.ts';
-
-/** What a check found; `live` means that a restart would not help. */
-export interface CheckState {
-  readonly live: boolean;
-  readonly ready: boolean;
-  readonly readyDetails?: Readonly<Record<string, unknown>>;
-}
+import type { CheckState } from '../../common/http/health.ts';
 
 interface ServerHealth {
   /** The server's own bundle is there. */

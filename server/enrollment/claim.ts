@@ -14,12 +14,6 @@ export interface Reading {
   readonly isApiToken: (signal: AbortSignal) => Promise<boolean>;
 }
 
-/** A passed enrollment: what is recorded with the agent, and what the audit log says. */
-export interface Passed {
-  readonly claim: EnrollmentClaim;
-  readonly audit: LogFields;
-}
-
 /** The facts in it. */
 export function evidenceOf({ status, pod, node, tokenAudiences }: Reading): Evidence {
   return {

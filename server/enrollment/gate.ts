@@ -4,20 +4,21 @@ import { hasCode, hasCodeWithin, SpiffeError } from '../../common/errors/spiffe-
 import type { ApiServer } from '../../common/kube/api-server.ts';
 import type { LogFields, Logger } from '../../common/log/logger.ts';
 import type { Metrics } from '../../common/telemetry/metrics.ts';
+import type { Enrolled } from '../attestation/node-attestor.ts';
 import type { Agent, AttestOutcome } from '../datastore/datastore.ts';
+import type { ProfileIndex } from '../memory/profile-index.ts';
 import { apiServerFinding } from './api-server.ts';
 import { AudienceProbe } from './audience-probe.ts';
 import { admitBootstrap } from './bootstrap.ts';
 import { firstFinding, type Evidence } from './checks.ts';
+import { auditOf, claimOf, evidenceOf, fieldsOf, type Reading } from './claim.ts';
 import type { EnrolledCluster, EnrolledClusters } from './clusters.ts';
 import { Decisions } from './decisions.ts';
-import { auditOf, claimOf, evidenceOf, fieldsOf, type Passed, type Reading } from './claim.ts';
 import { findActive } from './node-holders.ts';
 import { digestText, isReady, missingFrom, type EnrollmentProfile } from './profile.ts';
-import type { ProfileIndex } from '../memory/profile-index.ts';
-import { EnrollmentRefusal } from './refusal.ts';
 import { RefusalLimit } from './refusal-limit.ts';
 import { RefusalMemory } from './refusal-memory.ts';
+import { EnrollmentRefusal } from './refusal.ts';
 
 interface GateOptions {
   readonly profiles: ProfileIndex;
@@ -36,7 +37,7 @@ interface GateOptions {
 
 interface Admission {
   /** Undefined where no profile has a say. */
-  readonly enrolled?: Passed;
+  readonly enrolled?: Enrolled;
   /** To be called once the agent is recorded: only then does it count, and is a fallback in the log. */
   readonly recorded: () => void;
 }
@@ -80,7 +81,7 @@ export class EnrollmentGate {
     await this.#checkApiServer(cluster, profile, fields);
     return {
       run: <T>(attest: () => Promise<T>) => this.#limitedRun(cluster, fields, attest),
-      check: async (reading: Reading, signal: AbortSignal): Promise<Passed> => {
+      check: async (reading: Reading, signal: AbortSignal): Promise<Enrolled> => {
         try {
           return await this.#check(cluster, profile, reading, signal);
         } catch (error) {
@@ -114,7 +115,7 @@ export class EnrollmentGate {
   /** Judges what a node attestor admitted. Throws an EnrollmentRefusal. */
   admit(
     type: string,
-    attestation: { readonly enrolled?: Passed; readonly bootstrapProfile?: string },
+    attestation: { readonly enrolled?: Enrolled; readonly bootstrapProfile?: string },
   ): Admission {
     const { enrolled, bootstrapProfile: named } = attestation;
     if (enrolled !== undefined) {
@@ -148,14 +149,14 @@ export class EnrollmentGate {
    * An agent that is banned, or has no sound CSR, cost the API server as much as one that is refused. One
    * that could not be signed or written down did nothing wrong.
    */
-  notAdmitted({ claim }: Passed, error: unknown): void {
+  notAdmitted({ claim }: Enrolled, error: unknown): void {
     if (claim.podUid === '' || isStorageFault(error)) return;
     if (hasCode(error, 'UNAVAILABLE', 'INTERNAL')) return;
     this.#limit.spend(claim.cluster);
   }
 
   /** Why the datastore did not record an agent that passed; undefined when it did. */
-  refusal(outcome: AttestOutcome, { claim, audit }: Passed): SpiffeError | undefined {
+  refusal(outcome: AttestOutcome, { claim, audit }: Enrolled): SpiffeError | undefined {
     if (outcome === 'profile_changed') {
       return new SpiffeError('UNAVAILABLE', 'enrollment is not possible now: it changed meanwhile');
     }
@@ -184,7 +185,7 @@ export class EnrollmentGate {
     profile: EnrollmentProfile,
     reading: Reading,
     signal: AbortSignal,
-  ): Promise<Passed> {
+  ): Promise<Enrolled> {
     const evidence = evidenceOf(reading);
     const fields = auditOf(cluster, profile, evidence);
     // Once more: the credentials may have been replaced while the cluster was read.

@@ -3,6 +3,7 @@ import type { Init, ServedMethod } from '../../../common/rpc/contract.ts';
 import { serveUnary } from '../../../common/rpc/serve.ts';
 import { localAuthorityService } from '../../../common/rpc/services/local-authority.ts';
 import type { spire } from '../../../proto/gen/spire-api.js';
+import type { AuthorityKind } from '../../ca/journal.ts';
 import { notServed } from '../not-served.ts';
 
 interface AuthorityView {
@@ -18,16 +19,14 @@ interface RotationView {
   readonly next: AuthorityView | undefined;
 }
 
-type AuthorityKindName = 'x509' | 'jwt';
-
 /** The authorities of this server; server/ca has them. */
 interface LocalAuthorities {
   readonly x509: RotationView;
   readonly jwt: RotationView;
-  prepare(kind: AuthorityKindName): Promise<AuthorityView>;
-  activate(kind: AuthorityKindName, authorityId: string): Promise<void>;
-  taint(kind: AuthorityKindName, authorityId: string): Promise<void>;
-  revoke(kind: AuthorityKindName, authorityId: string): Promise<void>;
+  prepare(kind: AuthorityKind): Promise<AuthorityView>;
+  activate(kind: AuthorityKind, authorityId: string): Promise<void>;
+  taint(kind: AuthorityKind, authorityId: string): Promise<void>;
+  revoke(kind: AuthorityKind, authorityId: string): Promise<void>;
   /** Whether somebody else signs the X.509 authorities of this server. */
   readonly hasUpstream: boolean;
   taintUpstream(subjectKeyId: string): Promise<void>;
@@ -102,7 +101,7 @@ function jwtMethods(authorities: LocalAuthorities): readonly ServedMethod[] {
 
 async function actOn(
   authorities: LocalAuthorities,
-  kind: AuthorityKindName,
+  kind: AuthorityKind,
   operation: Operation,
   id: string,
 ): Promise<StateMessage> {

@@ -1,9 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-
-interface PageOf<T> {
-  readonly items: readonly T[];
-  readonly nextToken: string;
-}
+import type { Page } from '../../datastore/records.ts';
 
 interface Asked {
   readonly page_size: number;
@@ -17,9 +13,9 @@ interface Asked {
  */
 export async function readAsked<T>(
   asked: Asked,
-  read: (page: { readonly size: number; readonly token: string }) => Promise<PageOf<T>>,
+  read: (page: { readonly size: number; readonly token: string }) => Promise<Page<T>>,
   sizeOf: (item: T) => number = () => 0,
-): Promise<PageOf<T>> {
+): Promise<Page<T>> {
   const paged = asked.page_size > 0;
   const items: T[] = [];
   let token = paged ? asked.page_token : '';

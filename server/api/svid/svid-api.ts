@@ -2,6 +2,7 @@ import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
 import type { Init, ServedMethod } from '../../../common/rpc/contract.ts';
 import { serveUnary } from '../../../common/rpc/serve.ts';
 import { svidService } from '../../../common/rpc/services/svid.ts';
+import type { JwtSvid } from '../../../common/spiffe/jwt-svid.ts';
 import type { SpiffeId } from '../../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../../common/spiffe/trust-domain.ts';
 import type { spire } from '../../../proto/gen/spire-api.js';
@@ -12,21 +13,20 @@ import { idFor, spiffeIdMessage } from '../messages/spiffe-ids.ts';
 import { x509SvidMessage } from '../messages/svids.ts';
 import { notServed } from '../not-served.ts';
 import { mintRequestOf } from './mint-request.ts';
-import type { BatchSigner, SignedSvid, X509SvidRequest } from './workload-svids.ts';
-import { readCsr, WorkloadSvids, type WorkloadSvidsOptions } from './workload-svids.ts';
+import {
+  readCsr,
+  WorkloadSvids,
+  type BatchSigner,
+  type SignedSvid,
+  type X509SvidRequest,
+  type WorkloadSvidsOptions,
+} from './workload-svids.ts';
 
 interface JwtSvidRequest {
   readonly spiffeId: SpiffeId;
   readonly audience: readonly string[];
   readonly ttlMs: number;
   readonly includeJti: boolean;
-}
-
-interface JwtSvid {
-  readonly spiffeId: SpiffeId;
-  readonly token: string;
-  readonly issuedAtMs: number;
-  readonly expiresAtMs: number;
 }
 
 interface SvidSigner extends BatchSigner {

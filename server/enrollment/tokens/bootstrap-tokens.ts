@@ -7,6 +7,7 @@ import type { SpiffeId } from '../../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../../common/spiffe/trust-domain.ts';
 import type { Counter, Metrics } from '../../../common/telemetry/metrics.ts';
 import { expiredToken, unknownToken } from '../../attestation/attestation.ts';
+import type { JoinTokenRequest } from '../../attestation/join-token-issuer.ts';
 import { joinTokenAgentId } from '../../attestation/join-tokens.ts';
 import type { NodeAttestation } from '../../attestation/node-attestor.ts';
 import type { Page, PageRequest } from '../../datastore/datastore.ts';
@@ -24,13 +25,6 @@ interface BootstrapTokensOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics: Metrics;
-}
-
-interface JoinTokenWish {
-  readonly ttlSeconds: number;
-  /** Empty for a random one. */
-  readonly token: string;
-  readonly aliasId?: SpiffeId;
 }
 
 interface ClusterTokenWish {
@@ -67,7 +61,7 @@ export class BootstrapTokens {
   }
 
   /** A token for one node. Throws INVALID_ARGUMENT, and ALREADY_EXISTS for one in use. */
-  async makeJoinToken({ aliasId, token, ttlSeconds }: JoinTokenWish): Promise<MadeToken> {
+  async makeJoinToken({ aliasId, token, ttlSeconds }: JoinTokenRequest): Promise<MadeToken> {
     const { id, text } = newToken('join');
     const isChosen = token !== '';
     // Refuses what could not become an agent's ID.

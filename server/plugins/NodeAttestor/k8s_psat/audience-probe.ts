@@ -1,14 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { SpiffeError } from '../../../../common/errors/spiffe-error.ts';
+import type { AudienceVerdict } from '../../../enrollment/clusters.ts';
 import { isApiToken, isTokenFor } from './cluster-api.ts';
 import type { ClusterConnection } from './connect.ts';
 import { ownClaims } from './token-claims.ts';
-
-/**
- * Whether the API server takes an audience for one of its own: `api` when it does, `unknown` when the
- * server has no token to ask with.
- */
-export type AudienceVerdict = 'separate' | 'api' | 'unknown';
 
 /**
  * Asks without any agent. Best with a token that was made for enrollment, which must not open the API;

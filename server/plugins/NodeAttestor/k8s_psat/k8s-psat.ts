@@ -1,10 +1,10 @@
 import type { z } from 'zod';
 import { definePlugin } from '../../../../common/catalog/plugin.ts';
-import { hasCode, messageOf, SpiffeError } from '../../../../common/errors/spiffe-error.ts';
 import type { ErrorCode } from '../../../../common/errors/codes.ts';
+import { hasCode, messageOf, SpiffeError } from '../../../../common/errors/spiffe-error.ts';
+import { apiServerOf, type ApiServer } from '../../../../common/kube/api-server.ts';
 import { boundedLog } from '../../../../common/log/bounded-log.ts';
 import { silentLogger } from '../../../../common/log/logger.ts';
-import { apiServerOf, type ApiServer } from '../../../../common/kube/api-server.ts';
 import { spiffeIdFrom } from '../../../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../../../common/spiffe/trust-domain.ts';
 import type {
@@ -12,7 +12,10 @@ import type {
   NodeAttestation,
   NodeAttestor,
 } from '../../../attestation/node-attestor.ts';
-import { probeAudience, type AudienceVerdict } from './audience-probe.ts';
+import type { Reading } from '../../../enrollment/claim.ts';
+import type { AudienceVerdict } from '../../../enrollment/clusters.ts';
+import { probeAudience } from './audience-probe.ts';
+import { checkCluster } from './check.ts';
 import {
   hasEnded,
   isApiToken,
@@ -23,7 +26,6 @@ import {
   type AgentPod,
   type KubeCalls,
 } from './cluster-api.ts';
-import { checkCluster } from './check.ts';
 import { k8sPsatConfig, type ClusterConfig } from './config.ts';
 import { connectCluster, type ClusterConnection, type ConnectHost } from './connect.ts';
 import { parsePayload } from './payload.ts';
@@ -58,19 +60,7 @@ interface OpenEnrollment {
   /** Runs what asks the API server. Rejects instead when too many of the cluster came to nothing. */
   run<T>(attest: () => Promise<T>): Promise<T>;
   /** Throws when a check does not pass. */
-  check(read: EnrollmentReading, signal: AbortSignal): Promise<Enrolled>;
-}
-
-/** What the attestation read anyway. */
-interface EnrollmentReading {
-  readonly status: unknown;
-  readonly pod: unknown;
-  readonly node: unknown;
-  readonly tokenAudiences: readonly string[] | undefined;
-  readonly tokenIssuedAtMs: number | undefined;
-  readonly tokenExpiresAtMs: number | undefined;
-  /** Asks whether the API server takes the token for its own. */
-  readonly isApiToken: (signal: AbortSignal) => Promise<boolean>;
+  check(read: Reading, signal: AbortSignal): Promise<Enrolled>;
 }
 
 /** What k8s_psat needs from the server. */
@@ -200,7 +190,7 @@ function readingOf(
   { status }: Bearer,
   pod: AgentPod,
   node: AgentNode,
-): EnrollmentReading {
+): Reading {
   const claims = ownClaims(token);
   return {
     status,

@@ -7,6 +7,7 @@ import { KubeApiError } from '../../../../common/kube/kube-client.ts';
 import type { Logger } from '../../../../common/log/logger.ts';
 import type { Counter, Metrics } from '../../../../common/telemetry/metrics.ts';
 import type { ReviewerStore } from '../../../datastore/token-store.ts';
+import type { UnusedCredential } from '../../../fleet/reviewer-files.ts';
 import type { KubeCalls } from './cluster-api.ts';
 import { validateReviewer } from './reviewer-validation.ts';
 
@@ -45,15 +46,6 @@ interface ReviewerOptions {
 
 /** Why a request fell back. A 403 may as well be a missing right, so it is counted apart. */
 type FallbackReason = 'unreadable' | 'unauthorized' | 'forbidden';
-
-/** A credential file that is not used as it is now. */
-interface UnusedCredential {
-  readonly state: 'refused' | 'unreadable';
-  /** Empty for a file that cannot be read. */
-  readonly version: string;
-  readonly path: string;
-  readonly detail: string;
-}
 
 interface Validated {
   readonly version: string;

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { Environment } from '../../../../common/config/expand-env.ts';
 
 const text = () => z.string().default('');
 
@@ -76,10 +77,8 @@ export interface VaultAccess {
   readonly login: Login;
 }
 
-type Env = Readonly<Record<string, string | undefined>>;
-
 /** SPIRE 1.15: a variable of the environment, even an empty one, wins over the file. Throws TypeError. */
-export function resolveAccess(config: VaultConfig, env: Env): VaultAccess {
+export function resolveAccess(config: VaultConfig, env: Environment): VaultAccess {
   const given = (name: string, fallback = '') => env[name] ?? fallback;
   const cert = config.cert_auth;
   const clientCertPath = cert && given('VAULT_CLIENT_CERT', cert.client_cert_path);
