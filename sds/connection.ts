@@ -74,7 +74,7 @@ export class SdsConnection implements Publisher, ViewReader {
     return this.#source;
   }
 
-  /** `attested`, without waiting. */
+  /** The source; undefined until the caller is attested. */
   get source(): IdentitySource | undefined {
     return this.#opened;
   }

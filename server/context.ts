@@ -12,7 +12,7 @@ import type { PreparedPlugins } from './catalog/catalog.ts';
 import type { HostLinks } from './catalog/host-services.ts';
 import { createPluginRuntime } from './catalog/start-runtime.ts';
 import type { ServerConfig } from './config.ts';
-import { openEndpoints } from './endpoints/endpoints.ts';
+import type { openEndpoints } from './endpoints/endpoints.ts';
 
 /** What the process gives to a server. */
 export interface ServerHost {

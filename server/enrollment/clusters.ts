@@ -6,7 +6,7 @@ export interface ReviewerCalls {
   get(path: string, signal: AbortSignal): Promise<unknown>;
 }
 
-/** Whether the API server takes an audience for one of its own. */
+/** Whether the API server takes an audience for its own; `unknown` without a token to ask with. */
 export type AudienceVerdict = 'separate' | 'api' | 'unknown';
 
 /** A cluster of k8s_psat whose agents enroll by a profile. */
