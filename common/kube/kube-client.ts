@@ -7,6 +7,12 @@ import { readBody, readExcerpt, send, type HttpCall } from './http.ts';
 
 type Method = HttpCall['method'];
 
+/** Both are plain JSON unless said otherwise. */
+interface MediaTypes {
+  readonly contentType?: string;
+  readonly accept?: string;
+}
+
 /** What an API server or the way to it refused. UNAVAILABLE when the same call may succeed later. */
 export class KubeApiError extends SpiffeError {
   /** Undefined when no answer came. */
@@ -48,8 +54,8 @@ export class KubeClient {
     };
   }
 
-  get(path: string, signal: AbortSignal): Promise<unknown> {
-    return this.#call('GET', path, undefined, signal);
+  get(path: string, signal: AbortSignal, media: Pick<MediaTypes, 'accept'> = {}): Promise<unknown> {
+    return this.#call('GET', path, undefined, signal, media);
   }
 
   post(path: string, body: unknown, signal: AbortSignal): Promise<unknown> {
@@ -60,20 +66,27 @@ export class KubeClient {
   apply(path: string, fields: unknown, manager: string, signal: AbortSignal): Promise<unknown> {
     const query = `fieldManager=${encodeURIComponent(manager)}&force=true`;
     const body = JSON.stringify(fields);
-    return this.#call('PATCH', `${path}?${query}`, body, signal, 'application/apply-patch+yaml');
+    return this.#call('PATCH', `${path}?${query}`, body, signal, {
+      contentType: 'application/apply-patch+yaml',
+    });
   }
 
   /** RFC 7396. */
   mergePatch(path: string, patch: unknown, signal: AbortSignal): Promise<unknown> {
     const type = 'application/merge-patch+json';
-    return this.#call('PATCH', path, JSON.stringify(patch), signal, type);
+    return this.#call('PATCH', path, JSON.stringify(patch), signal, { contentType: type });
   }
 
   /** The events of a watch, until the server ends it; no deadline but the signal. */
-  async *watch(path: string, signal: AbortSignal): AsyncGenerator<unknown, void> {
-    const response = await this.#send('GET', path, undefined, signal);
+  async *watch(
+    path: string,
+    signal: AbortSignal,
+    options: { readonly accept?: string; readonly onOpen?: () => void } = {},
+  ): AsyncGenerator<unknown, void> {
+    const response = await this.#send('GET', path, undefined, signal, options);
     if (response.statusCode !== 200) throw await refusal(response, this.#options.clock);
     try {
+      options.onOpen?.();
       for await (const line of createInterface({ input: response })) {
         if (line !== '') yield parseJson(line);
       }
@@ -87,7 +100,7 @@ export class KubeClient {
     path: string,
     body: string | undefined,
     signal: AbortSignal,
-    contentType?: string,
+    media?: MediaTypes,
   ): Promise<unknown> {
     const { clock, mostAttempts, timeoutMs } = this.#options;
     const deadline = new AbortController();
@@ -101,7 +114,7 @@ export class KubeClient {
     try {
       for (let attempts = 0; ;) {
         try {
-          return await this.#once(method, path, body, either, contentType);
+          return await this.#once(method, path, body, either, media);
         } catch (error) {
           either.throwIfAborted();
           const { status, retryAfterMs: toldMs } = error instanceof KubeApiError ? error : {};
@@ -127,9 +140,9 @@ export class KubeClient {
     path: string,
     body: string | undefined,
     signal: AbortSignal,
-    contentType?: string,
+    media?: MediaTypes,
   ): Promise<unknown> {
-    const response = await this.#send(method, path, body, signal, contentType);
+    const response = await this.#send(method, path, body, signal, media);
     const status = response.statusCode ?? 0;
     if (status < 200 || status > 299) throw await refusal(response, this.#options.clock);
     try {
@@ -146,7 +159,7 @@ export class KubeClient {
     path: string,
     body: string | undefined,
     signal: AbortSignal,
-    contentType = 'application/json',
+    { contentType = 'application/json', accept = 'application/json' }: MediaTypes = {},
   ) {
     const access = await untilAborted(this.#options.access(), signal);
     const { server, agent, headers } = access;
@@ -156,7 +169,7 @@ export class KubeClient {
         url,
         method,
         agent,
-        headers: { ...headers.reveal(), 'user-agent': 'sigil' },
+        headers: { ...headers.reveal(), accept, 'user-agent': 'sigil' },
         signal,
         ...(body !== undefined && { body, contentType }),
       });

@@ -1,0 +1,104 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { test, type TestContext } from 'node:test';
+import { FakeClock } from '../../testkit/fake-clock.ts';
+import { FakeCluster } from '../../testkit/fake-cluster.ts';
+import { KubeApiError } from './kube-client.ts';
+import { ListWatch } from './list-watch.ts';
+
+const path = '/api/v1/nodes';
+
+function setUp(t: TestContext, count: number, optional = false) {
+  const [cluster, clock, seen, ending] = [
+    new FakeCluster(),
+    new FakeClock(),
+    new Set<string>(),
+    new AbortController(),
+  ];
+  const put = (name: string) => cluster.put(path, { metadata: { name, uid: name } });
+  for (let at = 0; at < count; at++) put(`n${at}`);
+  const watch = new ListWatch({
+    client: cluster,
+    clock,
+    path,
+    optional,
+    onObject: (key, object) => (object ? seen.add(key) : seen.delete(key)),
+    onState: () => undefined,
+  });
+  t.after(() => ending.abort());
+  const start = () => {
+    void watch.run(ending.signal);
+    return clock.advance(0);
+  };
+  const pages = () => cluster.requests.filter((one) => one.includes('limit=')).length;
+  return { cluster, clock, seen, put, watch, start, pages };
+}
+
+test('a collection is listed in pages and then followed', async (t) => {
+  const { cluster, clock, seen, put, watch, start, pages } = setUp(t, 600);
+  await start();
+  assert.deepEqual([seen.size, pages(), watch.isComplete], [600, 3, true]);
+  put('new');
+  cluster.delete(path, 'n0');
+  await clock.advance(0);
+  assert.deepEqual([seen.has('new'), seen.has('n0')], [true, false]);
+});
+
+test('a broken watch resumes at its last bookmark without a list', async (t) => {
+  const { cluster, clock, seen, put, watch, start, pages } = setUp(t, 1);
+  await start();
+  cluster.bookmark(path);
+  cluster.compact();
+  cluster.goAway();
+  put('meanwhile');
+  await clock.advance(20_000);
+  assert.equal(watch.isComplete, false);
+  cluster.intercept = undefined;
+  await clock.advance(6_000);
+  assert.deepEqual([[...seen], pages(), watch.isComplete], [['n0', 'meanwhile'], 1, true]);
+});
+
+test('after an expired watch only a whole list reports what is gone', async (t) => {
+  const { cluster, clock, seen, watch, start } = setUp(t, 600);
+  await start();
+  cluster.goAway();
+  cluster.delete(path, 'n0');
+  cluster.compact();
+  cluster.intercept = (url) =>
+    url.searchParams.has('continue') && Promise.reject(new KubeApiError(500, 'etcd'));
+  await clock.advance(20_000);
+  assert.deepEqual([seen.size, watch.isComplete], [600, false]);
+  cluster.intercept = undefined;
+  await clock.advance(6_000);
+  assert.deepEqual([seen.size, watch.isComplete], [599, true]);
+});
+
+test('an answer without items is a failure and not an empty list', async (t) => {
+  const { cluster, watch, start } = setUp(t, 1);
+  cluster.get = async () => ({ metadata: { resourceVersion: '1' } });
+  await start();
+  assert.match(String(watch.failure), /not a list/);
+});
+
+test('an API server that hangs is noticed within eight seconds of a reconnect', async (t) => {
+  const { cluster, clock, watch, start } = setUp(t, 1);
+  await start();
+  cluster.intercept = (_, signal) => once(signal, 'abort');
+  watch.reconnect();
+  await clock.advance(8_000);
+  assert.match(String(watch.failure), /hung/);
+});
+
+test('an optional collection is empty until it is served, but does not vanish', async (t) => {
+  const { cluster, clock, seen, watch, start } = setUp(t, 1, true);
+  const notFound = () => Promise.reject(new KubeApiError(404, 'not found'));
+  cluster.intercept = notFound;
+  await start();
+  assert.deepEqual([seen.size, watch.isComplete], [0, true]);
+  cluster.intercept = undefined;
+  await clock.advance(6_000);
+  cluster.intercept = notFound;
+  watch.reconnect();
+  await clock.advance(6_000);
+  assert.deepEqual([seen.size, watch.isComplete], [1, false]);
+});
