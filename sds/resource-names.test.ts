@@ -111,3 +111,9 @@ test('everything is the own bundle, federated bundles sorted, and each SPIFFE ID
     'spiffe://domain.test/api',
   ]);
 });
+
+test('an automatic identity is not the default by its age', () => {
+  const byAge = sdsConfigSchema.parse({ default_identity_order: 'hint-first' });
+  const both = aView({ identities: [web, { ...api, entryId: '~api' }] });
+  assert.equal(describe(resolveName('default', both, byAge, 'spiffe')), web.svid.id);
+});

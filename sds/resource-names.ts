@@ -1,5 +1,6 @@
 import type { Bundle } from '../common/spiffe/bundle.ts';
 import type { Identity, IdentityView } from '../common/spiffe/identity-view.ts';
+import { isAutomatic } from '../common/spiffe/registration-entry.ts';
 import { pathOf } from '../common/spiffe/spiffe-id.ts';
 import { trustDomainId, type TrustDomain } from '../common/spiffe/trust-domain.ts';
 import type { Alias, Flavour, SdsConfig } from './config.ts';
@@ -77,7 +78,10 @@ function orderedIdentities(view: IdentityView, rules: NameRules): readonly Ident
     rules.default_identity_hint !== '' && identity.hint === rules.default_identity_hint ? 0 : 1;
   return view.identities.toSorted(
     (a, b) =>
-      rank(a) - rank(b) || a.createdAtMs - b.createdAtMs || (a.entryId < b.entryId ? -1 : 1),
+      rank(a) - rank(b) ||
+      Number(isAutomatic(a.entryId)) - Number(isAutomatic(b.entryId)) ||
+      a.createdAtMs - b.createdAtMs ||
+      (a.entryId < b.entryId ? -1 : 1),
   );
 }
 

@@ -441,3 +441,17 @@ test('two servers that answer in turn, one of them behind, do not have an entry 
   }
   assert.equal(cache.findEntry('a')?.revisionNumber, 4);
 });
+
+test('an automatic identity is never the first beside another, not even when it is signed first', () => {
+  const { cache } = createWorld();
+  apply(
+    cache,
+    entry('~a', ['k8s:sa:web'], { spiffeId: 'spiffe://zeta.test/a' }),
+    entry('z', ['k8s:ns:shop']),
+  );
+  const [alone, both] = [follow(cache, 'k8s:sa:web'), follow(cache, 'k8s:sa:web', 'k8s:ns:shop')];
+  put(cache, svidOf('a'), '~a');
+  assert.deepEqual([alone.ids(), both.ids()], [['~a'], []]);
+  put(cache, svidOf('z'), 'z');
+  assert.deepEqual(both.ids(), ['z', '~a']);
+});

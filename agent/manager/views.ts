@@ -1,5 +1,6 @@
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { IdentityView } from '../../common/spiffe/identity-view.ts';
+import { isAutomatic } from '../../common/spiffe/registration-entry.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import type { EntryRecord, SetRecord, ViewRecord } from './records.ts';
 import { reasonOf } from './svid-standing.ts';
@@ -101,9 +102,12 @@ export function viewOf(
   bundles: Bundles,
   revision: number,
 ): IdentityView {
+  const chosen = members.filter(({ entry }) => !isAutomatic(entry.id));
+  // An automatic identity that is signed first would be the default until another one is.
+  const waits = chosen.length > 0 && chosen.every(({ identity }) => identity === undefined);
   return {
     revision,
-    identities: members.flatMap(({ identity }) => identity ?? []),
+    identities: waits ? [] : members.flatMap(({ identity }) => identity ?? []),
     pending: members.filter(({ identity }) => identity === undefined).map(pendingOf),
     bundle: bundles.own,
     federatedBundles: federatedOf(members, bundles),

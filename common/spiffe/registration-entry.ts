@@ -38,10 +38,20 @@ export interface EntryOrigin {
   readonly nodes?: readonly string[];
 }
 
+/**
+ * Begins the ID of an entry that a service account gets by itself. It sorts after every character that
+ * the entry API allows in an ID, and agents, SPIRE's too, take the lowest ID for the default identity.
+ */
+export const automaticIdPrefix = '~';
+
+export function isAutomatic(entryId: string): boolean {
+  return entryId.startsWith(automaticIdPrefix);
+}
+
 /** What holds of an entry where nobody said otherwise. */
 export const entryDefaults: Omit<
   RegistrationEntry,
-  'id' | 'spiffeId' | 'parentId' | 'selectors' | 'createdAtMs' | 'revisionNumber'
+  'origin' | 'id' | 'spiffeId' | 'parentId' | 'selectors' | 'createdAtMs' | 'revisionNumber'
 > = {
   federatesWith: [],
   dnsNames: [],
