@@ -12,6 +12,7 @@ import { telemetrySchema } from '../common/telemetry/telemetry-schema.ts';
 import { tokenPepperSchema } from './enrollment/tokens/pepper-config.ts';
 import { federationBlockSchema } from './federation/federation-config.ts';
 import { fleetBlockSchema } from './fleet/fleet-config.ts';
+import { registrationBlockSchema } from './registrar/registrar-config.ts';
 
 const caSubjectSchema = z.strictObject({
   country: z.array(z.string()).default([]),
@@ -112,6 +113,7 @@ export const serverBlockSchema = z.strictObject({
   token_pepper: tokenPepperSchema.optional(),
   spire_join_token_ids: z.boolean().default(false),
   fleet: fleetBlockSchema.optional(),
+  registration: registrationBlockSchema.prefault({}),
   experimental: experimentalSchema.prefault({}),
 });
 

@@ -57,7 +57,7 @@ test('the full sample is valid, its plugins too, and documents every default as 
   const uncommented = readFileSync(path, 'utf8')
     // Alternatives that exclude one another; nothing of it holds by default.
     .replace(/^ {4}federation \{[^]*?^ {4}\}$/m, '')
-    .replace(/^ {4}# (token_pepper|fleet) \{[^]*?^ {4}# \}$/gm, '')
+    .replace(/^ {4}# (token_pepper|fleet|registration) \{[^]*?^ {4}# \}$/gm, '')
     .replace(/^ {4}# UpstreamAuthority [^]*?^ {4}# \}$/gm, '')
     .split('\n')
     // Only lines that show a default: `# key = value`, blocks, and what is inside them.
@@ -116,6 +116,9 @@ test('every key of the schema is in the full sample', async () => {
     ...Object.keys(serverBlockSchema.shape.ratelimit.unwrap().shape),
     ...Object.keys(serverBlockSchema.shape.federation.unwrap().shape),
     ...Object.keys(serverBlockSchema.shape.enrollment.unwrap().shape),
+    ...Object.keys(
+      serverBlockSchema.shape.registration.unwrap().shape.cluster.unwrap().valueType.shape,
+    ),
     ...Object.keys(serverBlockSchema.shape.fleet.unwrap().shape),
     ...Object.keys(serverFileSchema.shape.telemetry.unwrap().shape),
     ...Object.keys(serverFileSchema.shape.health_checks.unwrap().shape),

@@ -23,6 +23,7 @@ import { resolvePepper } from './enrollment/tokens/pepper-config.ts';
 import type { Pepper } from './enrollment/tokens/pepper-ring.ts';
 import { resolveFederation, type FederationConfig } from './federation/federation-config.ts';
 import { resolveFleet, type FleetConfig } from './fleet/fleet-config.ts';
+import { resolveRegistration, type ClusterSettings } from './registrar/registrar-config.ts';
 
 /** The server's configuration after every check; durations are milliseconds. */
 export interface ServerConfig {
@@ -63,6 +64,8 @@ export interface ServerConfig {
   readonly forgottenKeyIds: readonly string[];
   readonly spireJoinTokenIds: boolean;
   readonly fleet?: FleetConfig;
+  /** The clusters whose workloads are registered by themselves. */
+  readonly registration: readonly ClusterSettings[];
   readonly telemetry: TelemetryConfig;
   readonly healthChecks: HealthChecksConfig;
   readonly plugins: readonly PluginBlock[];
@@ -162,6 +165,7 @@ function resolveConfig(
     log: resolveLog(server, (key, message) => {
       report.add({ path: `server.${key}`, message });
     }),
+    registration: resolveRegistration(server.registration, trustDomain, attempt),
     auditLog: server.audit_log_enabled,
     rateLimits: server.ratelimit,
     agentPruning: {

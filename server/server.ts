@@ -11,6 +11,7 @@ import { startEnrollment } from './rooms/enrollment.ts';
 import { startFederation } from './rooms/federation.ts';
 import { startFleet } from './rooms/fleet.ts';
 import { startPruning } from './rooms/pruning.ts';
+import { startRegistrar } from './rooms/registrar.ts';
 import { startRegistration } from './rooms/registration.ts';
 import type { Room } from './rooms/room.ts';
 import { serveRooms } from './rooms/serve-rooms.ts';
@@ -42,6 +43,7 @@ async function start(context: ServerContext): Promise<RunningServer> {
   const enrollment = startEnrollment(context, memory);
   const attestation = await startAttestation(context, memory, authority, enrollment, tokens);
   const registration = startRegistration(context, memory, attestation);
+  const federation = startFederation(context, memory, authority);
   const rooms: readonly Room[] = [
     memory,
     authority,
@@ -50,7 +52,8 @@ async function start(context: ServerContext): Promise<RunningServer> {
     registration,
     startSvids(context, memory, authority, registration),
     startBundles(context, memory, authority),
-    startFederation(context, memory, authority),
+    federation,
+    startRegistrar(context, memory, attestation, federation),
     startFleet(context, memory, authority, attestation, tokens),
     startDiagnostics(context, memory, authority),
   ];

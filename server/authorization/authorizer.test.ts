@@ -16,6 +16,7 @@ import { localAuthorityService } from '../../common/rpc/services/local-authority
 import { serverDebugService } from '../../common/rpc/services/server-debug.ts';
 import { serverEnrollmentService } from '../../common/rpc/services/server-enrollment.ts';
 import { serverLoggerService } from '../../common/rpc/services/server-logger.ts';
+import { registrarService } from '../../common/rpc/services/server-registrar.ts';
 import { serverWatchService } from '../../common/rpc/services/server-watch.ts';
 import { svidService } from '../../common/rpc/services/svid.ts';
 import { trustDomainService } from '../../common/rpc/services/trust-domain.ts';
@@ -32,6 +33,7 @@ const methods = [
   ...Object.values(localAuthorityService),
   ...Object.values(serverDebugService),
   ...Object.values(serverLoggerService),
+  ...Object.values(registrarService),
   ...Object.values(serverWatchService),
   ...Object.values(serverEnrollmentService),
   ...Object.values(nodeTokenService),
@@ -105,6 +107,7 @@ const groups: readonly [readonly Caller[], readonly string[]][] = [
       'SVID/NewJWTSVID',
       'SVID/BatchNewWITSVID',
       'Watch/WatchChanges',
+      'Registrar/ExplainOwnPod',
       'NodeToken/IssueNodeToken',
     ],
   ],
@@ -134,7 +137,7 @@ function expectedCallers(path: string): readonly Caller[] {
 
 test('the table knows every method that is served, and no other', () => {
   assert.deepEqual([...allowedCallers.keys()].sort(), [...methods].sort());
-  assert.equal(methods.length, 83);
+  assert.equal(methods.length, 88);
 });
 
 for (const path of methods) {

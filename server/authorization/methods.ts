@@ -85,6 +85,13 @@ const services: Readonly<Record<string, Rules>> = {
     RevokeWITAuthority: operators,
   },
   'sigil.server.v1.Watch': { WatchChanges: agents },
+  'sigil.server.v1.Registrar': {
+    Plan: operators,
+    Adopt: operators,
+    ListOrigins: operators,
+    ExplainPod: operators,
+    ExplainOwnPod: agents,
+  },
   'sigil.enrollment.v1.Enrollment': {
     CreateProfile: operators,
     ListProfiles: operators,

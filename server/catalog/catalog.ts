@@ -10,6 +10,7 @@ import {
 import type { Clock } from '../../common/clock/clock.ts';
 import type { FaultReport } from '../../common/config/config-error.ts';
 import type { PluginBlock } from '../../common/config/plugins.ts';
+import type { FindClusterAccess } from '../../common/kube/cluster-access.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { KeyManager } from '../../common/keymanager/key-manager.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
@@ -47,6 +48,7 @@ interface NodeAttestorHost extends PluginHost {
   readonly enrollment: EnrollmentGate;
   readonly reviewers: Datastore['reviewers'];
   readonly reviewerFiles: ReviewerFiles;
+  readonly clusterAccess: Map<string, FindClusterAccess>;
   readonly metrics: Metrics;
 }
 

@@ -8,7 +8,7 @@ import { agentService } from '../../common/rpc/services/agent.ts';
 import { parseTrustDomain } from '../../common/spiffe/trust-domain.ts';
 import { adminFlags, withServer } from './admin-connection.ts';
 import { entryText, sortEntries } from './entry-text.ts';
-import { listAllEntries } from './list-all.ts';
+import { listAllEntries, listAllOrigins } from './list-all.ts';
 import { Registrations } from './registrations.ts';
 
 /** Ours: SPIRE has no way to see what an agent may serve. */
@@ -23,7 +23,9 @@ export const agentAuthorizedEntries = defineCommand({
       const agent = await client.call(agentService.GetAgent, { id });
       const entries = await listAllEntries(client, {});
       const trustDomain = parseTrustDomain(id.trust_domain);
-      return new Registrations(trustDomain, entries).authorizedFor(agent);
+      return new Registrations(trustDomain, entries, await listAllOrigins(client)).authorizedFor(
+        agent,
+      );
     });
     const entries = sortEntries(found);
     printMessage(io, flags.output, { entries }, () => {

@@ -47,6 +47,7 @@ import {
 import { healthcheck } from './healthcheck.ts';
 import { jwtMint } from './jwt-mint.ts';
 import { localAuthorityCommands } from './local-authority.ts';
+import { registrationAdopt, registrationPlan } from './registration-commands.ts';
 import { tokenGenerate } from './token.ts';
 import { upstreamAuthorityRevoke, upstreamAuthorityTaint } from './upstream-authority.ts';
 import { x509Mint } from './x509-mint.ts';
@@ -99,6 +100,8 @@ export const clientCommands: readonly Command[] = [
   jwtMint,
   ...localAuthorityCommands,
   ...loggerCommands(serverLoggerService, { flags: socketFlags, connect: withServer }),
+  registrationAdopt,
+  registrationPlan,
   tokenGenerate,
   upstreamAuthorityRevoke,
   upstreamAuthorityTaint,

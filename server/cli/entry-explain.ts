@@ -1,23 +1,28 @@
 import { systemClock } from '../../common/clock/clock.ts';
-import { defineCommand, exitCodes } from '../../common/cli/command.ts';
+import { defineCommand, exitCodes, type CliIo } from '../../common/cli/command.ts';
 import { listFlag, stringFlag, type FlagValues } from '../../common/cli/flags.ts';
 import { formatGoTime } from '../../common/cli/go-time.ts';
+import { printMessage } from '../../common/cli/output.ts';
 import type { RpcClient } from '../../common/cli/rpc-client.ts';
 import { spiffeIdText, spiffeIdToMessage } from '../../common/cli/spiffe-id-message.ts';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { bundleService } from '../../common/rpc/services/bundle.ts';
+import { registrarService, verdictLines } from '../../common/rpc/services/server-registrar.ts';
 import { parseSelector, selectorText, type Selector } from '../../common/spiffe/selector.ts';
 import { findDoubt } from '../registration/selector-doubts.ts';
 import { adminFlags, withServer } from './admin-connection.ts';
 import type { AgentMessage } from './agent-text.ts';
 import { missingSelectors, routesOf, type Ground } from './entry-routes.ts';
 import type { EntryMessage } from './entry-text.ts';
-import { listAllAgents, listAllEntries } from './list-all.ts';
+import { listAllAgents, listAllEntries, listAllOrigins } from './list-all.ts';
+import { clusterFlag } from './registration-commands.ts';
 
 const flags = {
   ...adminFlags,
   entryID: stringFlag('The ID of the entry to explain'),
   spiffeID: stringFlag('Explain every entry with this SPIFFE ID'),
+  pod: stringFlag('Explain what registration by Kubernetes gives this pod, as NAMESPACE/NAME'),
+  cluster: clusterFlag,
   agentID: stringFlag('The SPIFFE ID of the agent that the workload runs at (optional)'),
   selector: listFlag(
     'A selector, type:value, that the workload has (optional). Can be used more than once',
@@ -30,6 +35,7 @@ export const entryExplain = defineCommand({
   summary: 'Explains which agents serve an entry, and why a workload gets it or not',
   flags,
   run: async (values, io) => {
+    if (values.pod !== '') return explainPod(values, io);
     const asked = questionOf(values);
     const now = (io.clock ?? systemClock).now();
     const answers = await withServer(values, io, (client) => explain(client, asked, now));
@@ -43,6 +49,26 @@ export const entryExplain = defineCommand({
   },
 });
 
+async function explainPod(values: FlagValues<typeof flags>, io: CliIo) {
+  const { cluster, pod, entryID, spiffeID, agentID, selector } = values;
+  if ([entryID, spiffeID, agentID, selector].some(({ length }) => length > 0)) {
+    throw new SpiffeError(
+      'INVALID_ARGUMENT',
+      '-pod cannot be combined with -entryID, -spiffeID, -agentID or -selector',
+    );
+  }
+  const answer = await withServer(values, io, (client) =>
+    client.call(registrarService.ExplainPod, { cluster, pod }),
+  );
+  printMessage(
+    io,
+    values.output,
+    answer,
+    () => `${[`Pod ${pod}`, ...verdictLines(answer)].join('\n  ')}\n`,
+  );
+  return exitCodes.ok;
+}
+
 interface Question {
   readonly entryId: string;
   readonly spiffeId: string;
@@ -53,6 +79,8 @@ interface Question {
 interface Answer {
   readonly entry_id: string;
   readonly spiffe_id: string;
+  /** Only for an entry of the registrar. */
+  readonly origin?: { readonly cluster: string; readonly source: string };
   readonly selectors: readonly string[];
   readonly agents: readonly { readonly agent_id: string; readonly via: readonly string[] }[];
   /** Everything that keeps it from being served; empty when it is. */
@@ -75,19 +103,24 @@ function questionOf(values: FlagValues<typeof flags>): Question {
 async function explain(client: RpcClient, asked: Question, now: number): Promise<Answer[]> {
   const entries = await listAllEntries(client, {});
   const agents = await listAllAgents(client, {});
+  const origins = await listAllOrigins(client);
   const bundle = await client.call(bundleService.GetBundle, { output_mask: {} });
   const serverId = `spiffe://${bundle.trust_domain}/spire/server`;
   const wanted = entries.filter(
     ({ id, spiffe_id }) => id === asked.entryId || spiffeIdText(spiffe_id) === asked.spiffeId,
   );
-  return wanted.map((entry) => answerFor(entry, { serverId, entries, agents }, asked, now));
+  return wanted.map((entry) =>
+    answerFor(entry, { serverId, entries, agents, origins }, asked, now),
+  );
 }
 
 function answerFor(entry: EntryMessage, ground: Ground, asked: Question, now: number): Answer {
   const isAlias = spiffeIdText(entry.parent_id) === ground.serverId;
   const { agents, deadEnds } = isAlias ? aliasRoutes(entry, ground) : routesOf(entry, ground);
+  const origin = ground.origins.get(entry.id);
   return {
     entry_id: entry.id,
+    ...(origin && { origin: { cluster: origin.owner, source: origin.source } }),
     spiffe_id: spiffeIdText(entry.spiffe_id),
     selectors: entry.selectors.map(selectorText),
     agents: agents.map(({ agent, via }) => ({ agent_id: spiffeIdText(agent.id), via })),
@@ -152,6 +185,9 @@ function answerText(answer: Answer): string {
   const via = (ids: readonly string[]) => (ids.length === 0 ? '' : ` through ${ids.join(', ')}`);
   const lines = [
     `Entry ${answer.entry_id}, ${answer.spiffe_id}`,
+    ...(answer.origin
+      ? [`  registered for ${answer.origin.source} of cluster ${answer.origin.cluster}`]
+      : []),
     `  for workloads with all of: ${answer.selectors.join(' ')}`,
     ...answer.agents.map((one) => `  may be served by ${one.agent_id}${via(one.via)}`),
     ...(answer.agents.length === 0 ? ['  is served by no agent'] : []),

@@ -1,7 +1,9 @@
 import { spiffeIdText } from '../../common/cli/spiffe-id-message.ts';
 import { selectorText, type Selector } from '../../common/spiffe/selector.ts';
+import { nodeAliasId } from '../registration/placement.ts';
 import type { AgentMessage } from './agent-text.ts';
 import type { EntryMessage } from './entry-text.ts';
+import type { Origins } from './list-all.ts';
 
 /** How an entry comes to an agent, or why it does not. */
 interface EntryRoutes {
@@ -13,6 +15,7 @@ interface EntryRoutes {
 
 export interface Ground {
   readonly serverId: string;
+  readonly origins: Origins;
   readonly entries: readonly EntryMessage[];
   readonly agents: readonly AgentMessage[];
 }
@@ -41,6 +44,13 @@ class Walk {
 
   up(entry: EntryMessage, via: readonly string[]): void {
     const parent = spiffeIdText(entry.parent_id);
+    const nodes = this.#ground.origins.get(entry.id)?.nodes;
+    if (nodes?.length === 0) this.deadEnds.add('no pod of its service account is on a node');
+    for (const one of nodes?.map((node) => nodeAliasId(parent, node)) ?? [parent])
+      this.#toParent(entry, one, via);
+  }
+
+  #toParent(entry: EntryMessage, parent: string, via: readonly string[]): void {
     // An entry may be its own ancestor.
     if (this.#visited.has(parent)) return;
     this.#visited.add(parent);

@@ -1,7 +1,10 @@
 import type { RpcClient } from '../../common/cli/rpc-client.ts';
+import { hasCode } from '../../common/errors/spiffe-error.ts';
 import type { Init } from '../../common/rpc/contract.ts';
 import { agentService } from '../../common/rpc/services/agent.ts';
 import { entryService } from '../../common/rpc/services/entry.ts';
+import { registrarService } from '../../common/rpc/services/server-registrar.ts';
+import type { EntryOrigin } from '../../common/spiffe/registration-entry.ts';
 import type { spire } from '../../proto/gen/spire-api.js';
 import type { AgentMessage } from './agent-text.ts';
 import type { EntryMessage } from './entry-text.ts';
@@ -39,6 +42,24 @@ export async function listAllAgents(
     token = page.next_page_token;
   } while (token !== '');
   return agents;
+}
+
+/** Where the registrar's entries come from, by entry ID. */
+export type Origins = ReadonlyMap<string, EntryOrigin>;
+
+/** Empty for SPIRE's server and for one of ours from before the registrar. */
+export async function listAllOrigins(client: RpcClient): Promise<Origins> {
+  const origins = new Map<string, EntryOrigin>();
+  try {
+    for await (const page of client.stream(registrarService.ListOrigins, {})) {
+      for (const { entry_id: id, cluster: owner, source, placed, nodes } of page.origins) {
+        origins.set(id, { owner, source, ...(placed && { nodes }) });
+      }
+    }
+  } catch (error) {
+    if (!hasCode(error, 'UNIMPLEMENTED')) throw error;
+  }
+  return origins;
 }
 
 /** Both well under the 4 MiB that a message may have. */

@@ -5,6 +5,7 @@ import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import { EntryIndex } from '../memory/entry-index.ts';
 import type { AgentMessage } from './agent-text.ts';
 import type { EntryMessage } from './entry-text.ts';
+import type { Origins } from './list-all.ts';
 
 /**
  * Which entries an agent may serve, worked out from what an operator can read, by the very rules that
@@ -14,10 +15,13 @@ export class Registrations {
   readonly #byId: ReadonlyMap<string, EntryMessage>;
   readonly #index: EntryIndex;
 
-  constructor(trustDomain: TrustDomain, entries: readonly EntryMessage[]) {
+  constructor(trustDomain: TrustDomain, entries: readonly EntryMessage[], origins?: Origins) {
     this.#byId = new Map(entries.map((entry) => [entry.id, entry]));
     this.#index = new EntryIndex(trustDomain);
-    for (const entry of entries) this.#index.set(indexed(entry));
+    for (const entry of entries) {
+      const origin = origins?.get(entry.id);
+      this.#index.set({ ...indexed(entry), ...(origin && { origin }) });
+    }
   }
 
   authorizedFor(agent: Pick<AgentMessage, 'id' | 'selectors'>): EntryMessage[] {

@@ -78,6 +78,11 @@ export class BundleRefresher {
     return true;
   }
 
+  /** How the last fetch ended; undefined before the first. */
+  findFetch(trustDomain: TrustDomain): { readonly error?: unknown } | undefined {
+    return this.#managed.get(trustDomain)?.outcome;
+  }
+
   #relationships(): Map<TrustDomain, FederationRelationship> {
     const configured = this.#options.configured.map((one) => [one.trustDomain, one] as const);
     return new Map([...this.#options.stored, ...configured]);
@@ -137,7 +142,10 @@ export class BundleRefresher {
   /** One at a time for each trust domain: what was fetched first must not be stored last. */
   #update(managed: Managed): Promise<void> {
     const update = managed.last.then(() => this.#fetchAndStore(managed));
-    managed.last = update.catch(() => undefined);
+    managed.last = update.then(
+      () => (managed.outcome = {}),
+      (error: unknown) => (managed.outcome = { error }),
+    );
     return update;
   }
 
@@ -188,6 +196,7 @@ class Managed {
   readonly alarm: Alarm;
   readonly ending = new AbortController();
   lacksEndpointBundle = false;
+  outcome: { readonly error?: unknown } | undefined;
   /** Settles, never rejects, with the last update. */
   last: Promise<unknown> = Promise.resolve();
 

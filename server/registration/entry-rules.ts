@@ -85,7 +85,7 @@ export function checkNoRepeats({ selectors = [], dnsNames = [] }: EntryFields): 
 }
 
 /** The rules that look at several members. Throws INVALID_ARGUMENT. */
-export function checkTogether(entry: EntryToStore): void {
+export function checkTogether(entry: Omit<EntryToStore, 'id'>): void {
   if (!entry.storeSvid) return;
   if (new Set(entry.selectors.map((selector) => selector.type)).size > 1) {
     throw invalid(

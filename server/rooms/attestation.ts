@@ -1,3 +1,4 @@
+import type { FindClusterAccess } from '../../common/kube/cluster-access.ts';
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import { agentApi } from '../api/agent/agent-api.ts';
 import { Agents } from '../attestation/agents.ts';
@@ -17,6 +18,8 @@ export interface AttestationRoom extends Room {
   readonly agents: Agents;
   /** Node attestors record the state of their reviewer credentials here. */
   readonly reviewerFiles: ReviewerFiles;
+  /** The credentials of each cluster of k8s_psat. */
+  readonly clusterAccess: ReadonlyMap<string, FindClusterAccess>;
 }
 
 /** Starts the node attestors; admits, renews and evicts agents. */
@@ -32,6 +35,7 @@ export async function startAttestation(
   const { bindings, bundles, follower, reads, store } = memory;
   const { gate } = enrollment;
   const reviewerFiles = new ReviewerFiles(clock);
+  const clusterAccess = new Map<string, FindClusterAccess>();
   const attestors = await plugins.createNodeAttestors({
     ...pluginHost,
     env,
@@ -41,6 +45,7 @@ export async function startAttestation(
     enrollment: gate,
     reviewers: store.reviewers,
     reviewerFiles,
+    clusterAccess,
     metrics,
     bootstrapTokens: tokens?.bootstrap,
   });
@@ -57,6 +62,7 @@ export async function startAttestation(
   return {
     agents,
     reviewerFiles,
+    clusterAccess,
     methods: agentApi({
       trustDomain,
       store: reads.agents,

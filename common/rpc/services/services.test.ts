@@ -44,6 +44,7 @@ import { secretDiscoveryService } from './secret-discovery.ts';
 import { serverDebugService } from './server-debug.ts';
 import { serverEnrollmentService } from './server-enrollment.ts';
 import { serverLoggerService } from './server-logger.ts';
+import { registrarService } from './server-registrar.ts';
 import { serverWatchService } from './server-watch.ts';
 import { svidService } from './svid.ts';
 import { trustDomainService } from './trust-domain.ts';
@@ -89,6 +90,7 @@ const services: readonly [file: string, name: string, service: Service][] = [
   ],
   ['spire/api/agent/debug/v1/debug.proto', 'spire.agent.debug.v1.Debug', agentDebugService],
   ['sigil/agent/v1/operator.proto', 'sigil.agent.v1.Operator', agentOperatorService],
+  ['sigil/server/v1/registrar.proto', 'sigil.server.v1.Registrar', registrarService],
   ['sigil/server/v1/watch.proto', 'sigil.server.v1.Watch', serverWatchService],
   ['sigil/fleet/v1/fleet.proto', 'sigil.fleet.v1.NodeToken', nodeTokenService],
   ['sigil/fleet/v1/fleet.proto', 'sigil.fleet.v1.Fleet', fleetService],

@@ -3,6 +3,10 @@ import { definePlugin } from '../../../../common/catalog/plugin.ts';
 import type { ErrorCode } from '../../../../common/errors/codes.ts';
 import { hasCode, messageOf, SpiffeError } from '../../../../common/errors/spiffe-error.ts';
 import { apiServerOf, type ApiServer } from '../../../../common/kube/api-server.ts';
+import {
+  clientConfigError,
+  type FindClusterAccess,
+} from '../../../../common/kube/cluster-access.ts';
 import { boundedLog } from '../../../../common/log/bounded-log.ts';
 import { silentLogger } from '../../../../common/log/logger.ts';
 import { spiffeIdFrom } from '../../../../common/spiffe/spiffe-id.ts';
@@ -70,6 +74,8 @@ interface K8sPsatHost extends ConnectHost {
   readonly enrollment?: EnrollmentHost;
   /** Who looks at the files of reviewers when an operator asks. */
   readonly reviewerFiles?: { set(files: readonly ReviewerFile[]): void };
+  /** Gets the credentials of each cluster, for the registrar. */
+  readonly clusterAccess?: Map<string, FindClusterAccess>;
 }
 
 interface ReviewerFile extends Pick<Reviewer, 'look'> {
@@ -97,6 +103,9 @@ export const k8sPsat = definePlugin({
       reviewer === undefined ? [] : [{ cluster, look: () => reviewer.look() }],
     );
     host.reviewerFiles?.set(reviewers);
+    host.clusterAccess?.clear();
+    for (const [name, cluster] of clusters)
+      host.clusterAccess?.set(name, () => likeliestAccess(cluster));
     const peersLog = boundedLog(host.log ?? silentLogger, host.clock);
     if (clusters.size === 0) {
       host.log?.info('No clusters configured, PSAT attestation is effectively disabled');
@@ -139,6 +148,12 @@ function connectAll(
       { config, ...connectCluster(name, config, host) },
     ]),
   );
+}
+
+async function likeliestAccess({ accesses }: Cluster): ReturnType<FindClusterAccess> {
+  const [access] = await accesses();
+  if (access === undefined) throw clientConfigError('the cluster has no credentials');
+  return access;
 }
 
 function enrolledOf(

@@ -1,0 +1,106 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseSpiffeId } from '../../common/spiffe/spiffe-id.ts';
+import { objectOf, podOf, settingsOf, shopWorld } from '../../testkit/registrar.ts';
+import { EntryIndex } from '../memory/entry-index.ts';
+import { changedParents } from '../registration/placement.ts';
+
+const web = '/ns/shop/sa/web';
+
+test('an account has its entry before it has a pod, and no node holds it', async (t) => {
+  const { put, start, entryAt } = shopWorld(t);
+  put(objectOf('ServiceAccount', 'shop/db'));
+  const server = await start();
+  assert.deepEqual((await entryAt('/ns/shop/sa/db'))?.origin, {
+    owner: 'prod',
+    source: 'ServiceAccount/shop/db',
+    nodes: [],
+  });
+  assert.deepEqual([server.heldBy('n1'), server.heldBy('n2')], [[web], []]);
+});
+
+test('a second node gets the entry at once, and the first sees no change', async (t) => {
+  const { put, start, clock, entryAt } = shopWorld(t);
+  const server = await start();
+  const before = await entryAt(web);
+  put(podOf('shop/web-1', 'web', 'n2'));
+  await clock.advance(0);
+  assert.deepEqual(server.heldBy('n2'), [web]);
+  assert.deepEqual(
+    [...changedParents(before, await entryAt(web))],
+    ['spiffe://example.test/spire/nodes/prod/n2'],
+  );
+});
+
+test('a node loses the entry ten seconds after its last pod of the account ended', async (t) => {
+  const { put, start, clock, settle } = shopWorld(t);
+  const server = await start();
+  await settle();
+  put({ ...podOf('shop/web-0', 'web', 'n1'), status: { phase: 'Succeeded' } });
+  await clock.advance(9_000);
+  assert.deepEqual(server.heldBy('n1'), [web]);
+  await clock.advance(3_000);
+  assert.deepEqual(server.heldBy('n1'), []);
+});
+
+test('a mirror pod, a node of another cluster and an earlier node of that name get nothing', async (t) => {
+  const { put, start, settle } = shopWorld(t);
+  put(podOf('shop/mirror', 'web', 'n2', { annotations: { 'kubernetes.io/config.mirror': 'x' } }));
+  const server = await start();
+  assert.deepEqual([server.heldBy('n2'), server.heldBy('n1', 'other')], [[], []]);
+  put(objectOf('Node', 'n1', {}, { uid: 'uid-again' }));
+  await settle();
+  assert.deepEqual([server.heldBy('n1'), server.heldBy('again')], [[], [web]]);
+});
+
+test('a server that does not know placement gives the entry to no node', async (t) => {
+  const { start, stored, entryAt } = shopWorld(t);
+  await start();
+  const index = new EntryIndex(settingsOf().trustDomain);
+  for (const entry of await stored()) index.set({ ...entry, origin: { owner: '', source: '' } });
+  const { selectors } = (await entryAt('/spire/nodes/prod/n1'))!;
+  const { entries, aliases } = index.walk(
+    parseSpiffeId('spiffe://example.test/spire/agent/a'),
+    selectors,
+  );
+  assert.deepEqual([aliases.length, entries], [1, []]);
+});
+
+test('system namespaces get nothing, and a namespace leaves by its label', async (t) => {
+  const { put, start, settle, entryAt } = shopWorld(t);
+  put(objectOf('Namespace', 'kube-system'), podOf('kube-system/dns', 'dns', 'n1'));
+  assert.deepEqual((await start()).heldBy('n1'), [web]);
+  put(objectOf('Namespace', 'shop', {}, { labels: { 'sigil/register': 'false' } }));
+  await settle();
+  assert.equal(await entryAt(web), undefined);
+});
+
+test('the entry of a deleted account stays until its last pod is gone', async (t) => {
+  const { remove, start, settle, entryAt } = shopWorld(t);
+  const server = await start();
+  remove('ServiceAccount', 'shop/web');
+  await settle();
+  assert.deepEqual(server.heldBy('n1'), [web]);
+  remove('Pod', 'shop/web-0');
+  await settle();
+  assert.equal(await entryAt(web), undefined);
+});
+
+test('the ID of the entry sorts after every ID that a person can choose', async (t) => {
+  const { start, entryAt } = shopWorld(t);
+  await start();
+  assert.ok((await entryAt(web))!.id > 'z'.repeat(255));
+});
+
+test('two clusters that share identities each keep their own entries and nodes', async (t) => {
+  const [one, other] = [shopWorld(t), shopWorld(t)];
+  other.put(podOf('shop/web-0', 'web', 'n2'));
+  const server = await one.start();
+  await one.start({ cluster: other.cluster, settings: settingsOf({}, 'edge') });
+  await one.settle();
+  const held = ['prod', 'edge'].flatMap((name) => [
+    server.heldBy('n1', name),
+    server.heldBy('n2', name),
+  ]);
+  assert.deepEqual(held, [[web], [], [], [web]]);
+});

@@ -1,0 +1,93 @@
+import type { z } from 'zod';
+import { messageOf, SpiffeError } from '../../../common/errors/spiffe-error.ts';
+import type { KubeObject } from '../../../common/kube/kube-object.ts';
+import type { Bundle } from '../../../common/spiffe/bundle.ts';
+import type { FederationRelationship } from '../../../common/spiffe/federation-relationship.ts';
+import { parseBundleDocument } from '../../../common/x509/bundle-document.ts';
+import type { ResourceKind } from '../kinds.ts';
+import type { ClusterSettings } from '../registrar-config.ts';
+import { checkNamesCluster } from '../templates/cluster-name.ts';
+import { clusterSpiffeIdSpec, federationSpec, staticEntrySpec } from './specs.ts';
+import { inField, type Source } from './wish.ts';
+
+/** A custom resource. It has a `fault`, or the one of `pods`, `entry` and `federation` that fits its kind. */
+export interface Resource extends Source {
+  readonly kind: ResourceKind;
+  readonly object: KubeObject;
+  readonly fault?: string;
+  readonly pods?: PodRule;
+  readonly entry?: z.output<typeof staticEntrySpec>;
+  readonly federation?: {
+    readonly relationship: FederationRelationship;
+    readonly bundle: Bundle | undefined;
+  };
+}
+
+export type PodRule = z.output<typeof clusterSpiffeIdSpec>;
+
+/** Undefined for a resource of another class. Never throws: one bad resource must stop no other. */
+export function readResource(
+  kind: ResourceKind,
+  object: KubeObject,
+  settings: ClusterSettings,
+): Resource | undefined {
+  const className = object.spec?.['className'] ?? '';
+  if (className !== settings.className && !(className === '' && settings.watchesClassless))
+    return undefined;
+  const { name, uid, creationTimestamp = '', deletionTimestamp } = object.metadata;
+  // As in spire-controller-manager: the older, then one that is not being deleted, then the lower UID.
+  const rank = `${creationTimestamp} ${deletionTimestamp !== undefined} ${uid}`;
+  const head = { kind, object, source: `${kind}/${name}`, rank };
+  try {
+    if (kind === 'ClusterStaticEntry')
+      return { ...head, entry: parseSpec(staticEntrySpec, object) };
+    if (kind === 'ClusterFederatedTrustDomain')
+      return { ...head, federation: parseFederation(object, settings) };
+    const pods = parseSpec(clusterSpiffeIdSpec, object);
+    inField('spec.spiffeIDTemplate', () => checkNamesCluster(pods.spiffeIDTemplate, settings));
+    return { ...head, pods };
+  } catch (error) {
+    return { ...head, fault: messageOf(error) };
+  }
+}
+
+function parseFederation(
+  object: KubeObject,
+  settings: ClusterSettings,
+): NonNullable<Resource['federation']> {
+  const spec = parseSpec(federationSpec, object);
+  const { trustDomain, bundleEndpointProfile: profile, trustDomainBundle: document } = spec;
+  if (trustDomain === settings.trustDomain) {
+    throw new SpiffeError(
+      'INVALID_ARGUMENT',
+      'spec.trustDomain: must not be the trust domain of the server',
+    );
+  }
+  return {
+    relationship: {
+      trustDomain,
+      bundleEndpointUrl: spec.bundleEndpointURL,
+      bundleEndpointProfile:
+        profile.type === 'https_web'
+          ? { name: profile.type }
+          : { name: profile.type, endpointSpiffeId: profile.endpointSPIFFEID },
+      owner: settings.name,
+    },
+    bundle:
+      document === ''
+        ? undefined
+        : inField('spec.trustDomainBundle', () => parseBundleDocument(trustDomain, document)),
+  };
+}
+
+function parseSpec<Schema extends z.ZodType>(
+  schema: Schema,
+  { spec }: KubeObject,
+): z.output<Schema> {
+  const result = schema.safeParse(spec);
+  if (result.success) return result.data;
+  const faults = result.error.issues.map(
+    ({ path, message }) => `${['spec', ...path].join('.')}: ${message}`,
+  );
+  throw new SpiffeError('INVALID_ARGUMENT', faults.join('; '));
+}

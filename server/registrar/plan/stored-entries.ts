@@ -1,0 +1,34 @@
+import type { RegistrationEntry } from '../../../common/spiffe/registration-entry.ts';
+import type { EntryIndex } from '../../memory/entry-index.ts';
+import { Groups } from '../model/groups.ts';
+import { keyOfEntry } from '../model/wish.ts';
+
+/** The entries of the index by SPIFFE ID, parent ID and selectors, whoever made them. */
+export class StoredEntries {
+  /** Each is called with the key of an entry that came, changed or went. */
+  readonly listeners = new Set<(key: string) => void>();
+  readonly #byKey = new Groups<RegistrationEntry>();
+
+  constructor(index: Pick<EntryIndex, 'values' | 'listen'>) {
+    for (const entry of index.values()) this.#note('add', entry);
+    index.listen((before, after) => {
+      if (before !== undefined) this.#note('delete', before);
+      if (after !== undefined) this.#note('add', after);
+    });
+  }
+
+  /** Usually one; an update by hand can make two entries similar. */
+  of(key: string): RegistrationEntry[] {
+    return [...this.#byKey.of(key)];
+  }
+
+  keys(): Iterable<string> {
+    return this.#byKey.keys();
+  }
+
+  #note(verb: 'add' | 'delete', entry: RegistrationEntry): void {
+    const key = keyOfEntry(entry);
+    this.#byKey[verb](key, entry);
+    for (const listener of this.listeners) listener(key);
+  }
+}

@@ -1,0 +1,118 @@
+import { z } from 'zod';
+import { SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { parseSpiffeId } from '../../common/spiffe/spiffe-id.ts';
+import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
+import { parseTemplate, type Template } from '../../common/template/template.ts';
+import { checkWorkload } from '../registration/entry-rules.ts';
+import { resourceKinds, type ResourceKind } from './kinds.ts';
+import { checkNamesCluster } from './templates/cluster-name.ts';
+import { accountData } from './templates/template-data.ts';
+
+const clusterSchema = z.strictObject({
+  dry_run: z.boolean().default(false),
+  service_accounts: z.boolean().default(true),
+  account_id_template: z
+    .string()
+    .default('spiffe://{{ .TrustDomain }}/ns/{{ .Namespace }}/sa/{{ .ServiceAccount }}'),
+  system_namespaces: z
+    .array(z.string())
+    .default(['^kube-', '^openshift(-|$)', '^(sigil|spire|spire-server|spire-system)$']),
+  resources: z.array(z.enum(resourceKinds)).default([...resourceKinds]),
+  // The rest are settings of spire-controller-manager.
+  ignore_namespaces: z.array(z.string()).default(['kube-system', 'kube-public', 'spire-system']),
+  class_name: z.string().default(''),
+  watch_classless: z.boolean().default(false),
+  cluster_domain: z.string().default('cluster.local'),
+  entry_id_prefix: z
+    .string()
+    .regex(/^[\w.-]{0,200}$/, 'must have at most 200 letters, digits, ".", "-" and "_"')
+    .optional(),
+  parent_id_template: z
+    .string()
+    .default(
+      'spiffe://{{ .TrustDomain }}/spire/agent/k8s_psat/{{ .ClusterName }}/{{ .NodeMeta.UID }}',
+    ),
+});
+
+/** The `registration` block of the server, see docs/registration.md. */
+export const registrationBlockSchema = z.strictObject({
+  shared_identities: z.boolean().default(false),
+  cluster: z.record(z.string(), clusterSchema).default({}),
+});
+
+/** How one cluster of k8s_psat is registered. */
+export interface ClusterSettings {
+  readonly trustDomain: TrustDomain;
+  readonly name: string;
+  readonly isDryRun: boolean;
+  /** Undefined when service accounts get no identity by themselves. */
+  readonly accountId: Template | undefined;
+  readonly systemNamespaces: readonly RegExp[];
+  readonly resources: readonly ResourceKind[];
+  readonly ignoredNamespaces: readonly RegExp[];
+  readonly className: string;
+  readonly watchesClassless: boolean;
+  readonly clusterDomain: string;
+  /** Empty, or with its final dot. */
+  readonly entryIdPrefix: string;
+  readonly parentId: Template;
+  /** Other clusters are registered too, and must not get the same SPIFFE IDs. */
+  readonly mustNameCluster: boolean;
+}
+
+/** `attempt` runs a step and reports what it throws as a fault of the key. */
+export function resolveRegistration(
+  block: z.output<typeof registrationBlockSchema>,
+  trustDomain: TrustDomain,
+  attempt: <T>(key: string, step: () => T) => T,
+): readonly ClusterSettings[] {
+  const clusters = Object.entries(block.cluster);
+  const mustNameCluster = clusters.length > 1 && !block.shared_identities;
+  return clusters.map(([name, given]) => {
+    const parse = <Key extends keyof typeof given, T>(
+      key: Key,
+      read: (value: (typeof given)[Key]) => T,
+    ) => attempt(`registration.cluster.${JSON.stringify(name)}.${key}`, () => read(given[key]));
+    const facts = { trustDomain, name, clusterDomain: given.cluster_domain, mustNameCluster };
+    attempt('registration.cluster', () => checkName(name));
+    return {
+      ...facts,
+      isDryRun: given.dry_run,
+      accountId: given.service_accounts
+        ? parse('account_id_template', (text) => parseAccountId(text, facts))
+        : undefined,
+      systemNamespaces: parse('system_namespaces', parsePatterns),
+      resources: given.resources,
+      ignoredNamespaces: parse('ignore_namespaces', parsePatterns),
+      className: given.class_name,
+      watchesClassless: given.watch_classless,
+      entryIdPrefix: (given.entry_id_prefix ?? name).replace(/[^.]$/, '$&.'),
+      parentId: parse('parent_id_template', parseTemplate),
+    };
+  });
+}
+
+function parseAccountId(
+  text: string,
+  cluster: Pick<ClusterSettings, 'trustDomain' | 'name' | 'clusterDomain' | 'mustNameCluster'>,
+): Template {
+  const template = parseTemplate(text);
+  checkNamesCluster(template, cluster);
+  checkWorkload(
+    cluster.trustDomain,
+    parseSpiffeId(template.render(accountData(cluster, 'namespace', 'account'))),
+  );
+  return template;
+}
+
+function parsePatterns(texts: readonly string[]): RegExp[] {
+  return texts.map((text) => new RegExp(text));
+}
+
+function checkName(name: string): void {
+  if (/^[\w.-]+$/.test(name)) return;
+  throw new SpiffeError(
+    'INVALID_ARGUMENT',
+    `name ${JSON.stringify(name)} must be a SPIFFE ID path segment`,
+  );
+}

@@ -1,0 +1,137 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Clock } from '../../../common/clock/clock.ts';
+import { KubeApiError, type KubeClient } from '../../../common/kube/kube-client.ts';
+import { isJsonObject } from '../../../common/text/json-object.ts';
+import { collections, resourceApiVersion } from '../kinds.ts';
+import type { Resource } from '../model/resource.ts';
+import type { Situation } from '../plan/situation.ts';
+import type { RegistrarMetrics } from './registrar-metrics.ts';
+import { resourceReport, type FindFetch, type ResourceReport } from './resource-report.ts';
+import { reasons, verdictOf, type Verdict } from './verdict.ts';
+
+interface ReporterOptions {
+  readonly situation: Situation;
+  readonly client: Pick<KubeClient, 'post' | 'mergePatch'>;
+  readonly findFetch: FindFetch;
+  readonly clock: Clock;
+  readonly metrics: RegistrarMetrics;
+}
+
+/** Tells what became of each custom resource: in its status, in an event, and in a metric. */
+export class Reporter {
+  readonly #options: ReporterOptions;
+  /** By UID. Statuses are not read back: the CRDs of spire-controller-manager drop conditions. */
+  readonly #written = new Map<string, { readonly text: string; readonly reason: string }>();
+  #isStale = true;
+
+  constructor(options: ReporterOptions) {
+    this.#options = options;
+  }
+
+  /** Says that wishes or entries changed. */
+  touch(): void {
+    this.#isStale = true;
+  }
+
+  /** Forgets what it wrote, because another server writes or wrote. */
+  reset(): void {
+    this.#written.clear();
+    this.#measure([]);
+  }
+
+  /** Writes the statuses that changed. Rejects with the first failure, after it has tried them all. */
+  async report(signal: AbortSignal): Promise<void> {
+    const resources = Object.values(this.#options.situation.model.objects.resources).flatMap(
+      (kind) => [...kind.values()],
+    );
+    const isStale = this.#isStale;
+    this.#isStale = false;
+    const found: string[] = [];
+    const failures: unknown[] = [];
+    for (const resource of resources) {
+      signal.throwIfAborted();
+      const known = this.#written.get(resource.object.metadata.uid);
+      // The fetch of a bundle can fail without any change in the cluster.
+      if (!isStale && known !== undefined && resource.federation === undefined) {
+        found.push(known.reason);
+        continue;
+      }
+      const report = await this.#reportOf(resource);
+      found.push(report.reason);
+      await this.#write(resource, report, signal).catch((error: unknown) => {
+        if (!(error instanceof KubeApiError && error.status === 404)) failures.push(error);
+      });
+    }
+    const uids = new Set(resources.map(({ object }) => object.metadata.uid));
+    for (const uid of this.#written.keys()) if (!uids.has(uid)) this.#written.delete(uid);
+    this.#measure(found);
+    if (failures.length === 0) return;
+    this.touch();
+    throw failures[0];
+  }
+
+  async #reportOf(resource: Resource): Promise<ResourceReport> {
+    const { situation, findFetch } = this.#options;
+    const verdicts = new Map<string, Verdict & { subject: string }>();
+    for (const wish of situation.model.wishes.ofSource(resource.source)) {
+      verdicts.set(wish.subject, { subject: wish.subject, ...verdictOf(situation, wish) });
+      if (verdicts.size % verdictsAtOnce === 0) await nextTurn();
+    }
+    return resourceReport(situation, resource, [...verdicts.values()], findFetch);
+  }
+
+  async #write(
+    { kind, object }: Resource,
+    report: ResourceReport,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { client, clock } = this.#options;
+    const { name, uid, generation: observedGeneration } = object.metadata;
+    const text = JSON.stringify([report, observedGeneration]);
+    const known = this.#written.get(uid);
+    if (known?.text === text) return;
+    const { reason, fields } = report;
+    const message = report.message.slice(0, longestMessage);
+    const isReady = reasons.indexOf(reason) >= reasons.indexOf('Registered');
+    const status = isReady ? 'True' : 'False';
+    const now = new Date(clock.now()).toISOString().replace(/\.\d+/, '');
+    const before = [object.status?.['conditions']].flat().find(isJsonObject);
+    const lastTransitionTime = before?.['status'] === status ? before['lastTransitionTime'] : now;
+    const conditions = [
+      { type: 'Ready', status, reason, message, observedGeneration, lastTransitionTime },
+    ];
+    await client.mergePatch(
+      `${collections[kind].path}/${name}/status`,
+      { status: { ...fields, conditions } },
+      signal,
+    );
+    this.#written.set(uid, { text, reason });
+    if (reason === 'Pending' || reason === (known ?? before)?.['reason']) return;
+    const event = {
+      metadata: { generateName: 'sigil-registrar-' },
+      involvedObject: { apiVersion: resourceApiVersion, kind, name, uid },
+      source: { component: 'sigil-server' },
+      type: isReady ? 'Normal' : 'Warning',
+      reason,
+      message,
+      firstTimestamp: now,
+      lastTimestamp: now,
+      count: 1,
+    };
+    // Kubernetes keeps the events of cluster-wide objects in this namespace.
+    await client.post('/api/v1/namespaces/default/events', event, signal);
+  }
+
+  #measure(found: readonly string[]): void {
+    const { metrics, situation } = this.#options;
+    for (const reason of reasons) {
+      metrics.resources.set(found.filter((one) => one === reason).length, {
+        cluster: situation.settings.name,
+        reason,
+      });
+    }
+  }
+}
+
+const verdictsAtOnce = 500;
+const longestMessage = 1024;

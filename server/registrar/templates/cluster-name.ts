@@ -1,0 +1,14 @@
+import type { Template } from '../../../common/template/template.ts';
+import { templateFault } from '../../../common/template/values.ts';
+
+/** Throws INVALID_ARGUMENT for a template that would give equal names in two clusters one identity. */
+export function checkNamesCluster(
+  { fields, text }: Template,
+  { name, mustNameCluster }: { readonly name: string; readonly mustNameCluster: boolean },
+): void {
+  const segments = text.split('/').slice(3);
+  if (!mustNameCluster || fields.has('ClusterName') || segments.includes(name)) return;
+  throw templateFault(
+    'must contain {{ .ClusterName }}: several clusters are registered and shared_identities is not set',
+  );
+}
