@@ -50,7 +50,7 @@ async function start(context: AgentContext): Promise<RunningAgent> {
   startNode(context, storage, plugins, server, identities, workloads);
 
   sockets.public?.serve(publicMethods(context, identities, workloads));
-  sockets.admin?.serve(adminMethods(context, identities, workloads));
+  sockets.admin?.serve(adminMethods(context, identities, workloads, server.client));
   context.run(context.spire);
 
   const { manager } = identities;

@@ -29,8 +29,13 @@ export const explain = defineCommand({
       client.call(agentOperatorService.Explain, targetOf(flags, given)),
     );
     const nowMs = (io.clock ?? systemClock).now();
-    printAnswer(io, flags.output, answer, () =>
-      answer.explanations.map((explanation) => explanationText(explanation, nowMs)).join('\n'),
+    printAnswer(
+      io,
+      flags.output,
+      answer,
+      () =>
+        answer.explanations.map((explanation) => explanationText(explanation, nowMs)).join('\n') +
+        section('Registration', answer.registration),
     );
     return exitCodes.ok;
   },

@@ -4,6 +4,7 @@ import type { Channel } from '../../common/rpc/contract.ts';
 import { agentService } from '../../common/rpc/services/agent.ts';
 import { bundleService } from '../../common/rpc/services/bundle.ts';
 import { nodeTokenService } from '../../common/rpc/services/fleet.ts';
+import { registrarService, verdictLines } from '../../common/rpc/services/server-registrar.ts';
 import { serverWatchService } from '../../common/rpc/services/server-watch.ts';
 import { svidService } from '../../common/rpc/services/svid.ts';
 import { Secret } from '../../common/secret/secret.ts';
@@ -123,6 +124,17 @@ export class ServerClient {
     const request = { agent_version: agentVersion };
     await this.#with((channel) =>
       channel.unary(agentService.PostStatus, request, { signal, timeoutMs }),
+    );
+  }
+
+  /** What the server's registrar says of a pod of this node. Throws UNIMPLEMENTED where there is none. */
+  async explainPod(pod: string, signal: AbortSignal): Promise<string[]> {
+    // An operator waits for it, also while the server is away.
+    const options = { signal, timeoutMs: 3_000 };
+    return verdictLines(
+      await this.#with((channel) =>
+        channel.unary(registrarService.ExplainOwnPod, { pod }, options),
+      ),
     );
   }
 

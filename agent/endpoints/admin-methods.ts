@@ -6,7 +6,7 @@ import type { Identities } from '../rooms/identities.ts';
 import type { Workloads } from '../rooms/workloads.ts';
 import { createAdminMethods } from './admin.ts';
 import { createDelegatedIdentity } from './delegated-identity.ts';
-import { createOperatorMethods } from './operator.ts';
+import { createOperatorMethods, type OperatorOptions } from './operator.ts';
 import { RefusalLog } from './refusal-log.ts';
 
 /** SPIRE's admin APIs and our operator API. */
@@ -14,6 +14,7 @@ export function adminMethods(
   context: AgentContext,
   { horizons, jwtSvids, manager }: Identities,
   workloads: Workloads,
+  server: OperatorOptions['server'],
 ): readonly ServedMethod[] {
   const { clock, config, logLevel, metrics, procPath, version } = context;
   const { attest, callers, explainer, serving } = workloads;
@@ -34,6 +35,7 @@ export function adminMethods(
     }),
     ...createOperatorMethods({
       version,
+      server,
       sds: config.sds,
       serving,
       jwtSvids,

@@ -1,5 +1,5 @@
 import type { Clock } from '../../common/clock/clock.ts';
-import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { hasCode, messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { ServedMethod } from '../../common/rpc/contract.ts';
 import { serveUnary } from '../../common/rpc/serve.ts';
 import { agentOperatorService } from '../../common/rpc/services/agent-operator.ts';
@@ -21,7 +21,7 @@ import {
   timestampOf,
 } from './operator-messages.ts';
 
-interface OperatorOptions {
+export interface OperatorOptions {
   readonly version: string;
   readonly clock: Clock;
   readonly sds: SdsConfig;
@@ -38,6 +38,7 @@ interface OperatorOptions {
   readonly streams: () => readonly StreamRecord[];
   readonly horizons: () => readonly OutageHorizon[];
   readonly subjects: SubjectSources;
+  readonly server: { explainPod(pod: string, signal: AbortSignal): Promise<string[]> };
 }
 
 /** sigil.agent.v1.Operator: what an operator asks a running agent. For the admin socket only. */
@@ -60,9 +61,16 @@ export function createOperatorMethods(options: OperatorOptions): readonly Served
       };
       return {
         explanations: subjects.map((subject) => explanationMessage(explain(subject, around))),
+        registration: request.pod
+          ? await options.server.explainPod(request.pod, signal).catch(unanswered)
+          : [],
       };
     }),
   ];
+}
+
+function unanswered(error: unknown): string[] {
+  return hasCode(error, 'UNIMPLEMENTED') ? [] : [`the server does not say: ${messageOf(error)}`];
 }
 
 function status(options: OperatorOptions, uptimeMs: number) {

@@ -217,6 +217,10 @@ export namespace sigil {
          * for each container.
          */
         explanations: sigil.agent.v1.Explanation[];
+        /**
+         * For a pod: what the server's registrar says of it, one line for each source of identities.
+         */
+        registration: string[];
         static encode(message: Init<ExplainResponse>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): ExplainResponse;
       }

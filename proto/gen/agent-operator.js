@@ -1261,6 +1261,7 @@ export const sigil = $root.sigil = (() => {
 
                 const ExplainResponse = function (properties) {
                     this.explanations = [];
+                    this.registration = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -1268,6 +1269,7 @@ export const sigil = $root.sigil = (() => {
                 };
 
                 ExplainResponse.prototype.explanations = $util.emptyArray;
+                ExplainResponse.prototype.registration = $util.emptyArray;
 
                 ExplainResponse.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -1279,6 +1281,9 @@ export const sigil = $root.sigil = (() => {
                     if (message.explanations != null && message.explanations.length)
                         for (let i = 0; i < message.explanations.length; ++i)
                             $root.sigil.agent.v1.Explanation.encode(message.explanations[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                    if (message.registration != null && message.registration.length)
+                        for (let i = 0; i < message.registration.length; ++i)
+                            writer.uint32(18).string(message.registration[i]);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -1318,6 +1323,14 @@ export const sigil = $root.sigil = (() => {
                                 if (!(message.explanations && message.explanations.length))
                                     message.explanations = [];
                                 message.explanations.push($root.sigil.agent.v1.Explanation.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.registration && message.registration.length))
+                                    message.registration = [];
+                                message.registration.push(reader.stringVerify());
                                 continue;
                             }
                         }
