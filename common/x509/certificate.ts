@@ -75,6 +75,22 @@ const understood: ReadonlySet<string> = new Set([
 
 /** Parses one DER certificate, strictly, in bounded time. Throws CERTIFICATE_INVALID. */
 export function parseCertificate(der: Uint8Array): Certificate {
+  if (der.length > largestRememberedBytes) return parseAnew(der);
+  const key = Buffer.from(der.buffer, der.byteOffset, der.length).toString('latin1');
+  const known = authorities.get(key);
+  if (known !== undefined) return known;
+  const certificate = parseAnew(der);
+  if (authorities.size >= mostRemembered) authorities.clear();
+  if (certificate.isCa) authorities.set(key, certificate);
+  return certificate;
+}
+
+/** By content. Every sync and every chain brings the same few CA certificates again. */
+const authorities = new Map<string, Certificate>();
+const mostRemembered = 128;
+const largestRememberedBytes = 4096;
+
+function parseAnew(der: Uint8Array): Certificate {
   try {
     return read(Buffer.from(der));
   } catch (cause) {
