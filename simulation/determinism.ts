@@ -1,20 +1,39 @@
 /**
- * Import this first. Whatever is random comes from a seed, and keys, signatures and checks are made at once in place of
+ * Import this first. Whatever is random comes from a seed, and keys, signatures and file reads happen at once, not in
  * the thread pool, whose threads end in any order. Keys themselves cannot be seeded, and nothing may depend on them.
  */
 import crypto from 'node:crypto';
+import { promises as files, readFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
+import timers from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { SpiffeError } from '../common/errors/spiffe-error.ts';
 import { seededRandom } from '../testkit/random.ts';
 
 type Done = (error: Error | null, value?: unknown) => void;
 type Callable = (...args: never[]) => unknown;
 
 let below = seededRandom(0);
+let failingKeys = 0;
+const yielded: (() => void)[] = [];
 
 /** Starts the random numbers of a run. */
 export function seed(value: number): void {
   below = seededRandom(value);
+  failingKeys = 0;
+}
+
+/** The next keys fail, whichever program asks for them. */
+export function failNextKeys(count: number): void {
+  failingKeys = count;
+}
+
+/** Resolves when every program waits for simulated time. */
+export async function settle(): Promise<void> {
+  do {
+    for (const resume of yielded.splice(0)) resume();
+    await new Promise((resolve) => setImmediate(resolve));
+  } while (yielded.length > 0);
 }
 
 const real = { sign: crypto.sign as Callable, verify: crypto.verify as Callable };
@@ -36,8 +55,24 @@ function atOnce(name: 'sign' | 'verify') {
   };
 }
 
-const makeKeyPair = (type: string, options: object) =>
-  (generateKeyPairSync as unknown as (type: string, options: object) => object)(type, options);
+function makeKeyPair(type: string, options: object): object {
+  if (failingKeys-- > 0) throw new SpiffeError('INTERNAL', 'no key can be made');
+  return (generateKeyPairSync as unknown as (type: string, options: object) => object)(
+    type,
+    options,
+  );
+}
+
+// Programs yield to the event loop in long tasks; simulated time must wait for them.
+Object.assign(timers, {
+  setImmediate: () => new Promise<void>((resolve) => yielded.push(resolve)),
+});
+Object.assign(files, {
+  readFile: (...args: Parameters<typeof readFileSync>) =>
+    new Promise((resolve) => resolve(readFileSync(...args))),
+});
+// Real time must end nothing. Each call has a deadline on its machine's clock too.
+AbortSignal.timeout = () => new AbortController().signal;
 
 Object.assign(crypto, {
   sign: atOnce('sign'),
@@ -51,7 +86,7 @@ Object.assign(crypto, {
     },
     {
       [promisify.custom]: (type: string, options: object) =>
-        Promise.resolve(makeKeyPair(type, options)),
+        new Promise((resolve) => resolve(makeKeyPair(type, options))),
     },
   ),
   randomInt: (...args: unknown[]): number => {

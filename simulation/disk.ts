@@ -8,8 +8,10 @@ export class Disk<Data> {
   readonly #empty: Data;
   data: Data;
   keys = new Map<string, ManagedKey>();
-  /** Why nothing can be written. */
-  fault: string | undefined;
+  /** A disk that is nearly full still takes a key, which is small and replaces another. */
+  fault: 'read-only' | 'nearly full' | undefined;
+  /** Lets the judge compare before and after. */
+  aroundChange = (change: () => void) => change();
   /** Called around each write: a program may end at any. */
   onWrite: () => void = () => undefined;
 
@@ -18,10 +20,13 @@ export class Disk<Data> {
     this.data = empty;
   }
 
-  write(change: () => void): void {
-    if (this.fault !== undefined) throw new SpiffeError('STORAGE_FAILED', this.fault);
-    this.onWrite();
-    change();
+  write(what: 'key' | 'data', isAlive: () => boolean, change: () => void): void {
+    if (this.fault === 'read-only' || (this.fault !== undefined && what === 'data')) {
+      throw new SpiffeError('STORAGE_FAILED', `the disk is ${this.fault}`);
+    }
+    if (isAlive()) this.onWrite();
+    if (!isAlive()) return;
+    this.aroundChange(change);
     this.onWrite();
   }
 
@@ -36,8 +41,8 @@ export class Disk<Data> {
     return {
       generateKey: async (id, type) => {
         const key = new MemoryKey(id, await generateKeyPair(type));
+        this.write('key', isAlive, () => this.keys.set(id, key));
         if (!isAlive()) return new Promise(() => undefined);
-        this.write(() => this.keys.set(id, key));
         known.set(id, key);
         return key;
       },

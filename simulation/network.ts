@@ -18,10 +18,21 @@ export interface Port extends Endpoint {
 }
 
 /** How one machine is connected to the others. */
-export interface Cable {
+export class Cable {
   /** New connections come about. */
-  isUp: boolean;
-  delayMs: number;
+  isUp = true;
+  delayMs = 5;
+  readonly connections = new Set<Connection>();
+  /** By the path of a unary method: changes its answers, or returns a promise that delays them. */
+  readonly meddlers = new Map<string, (answer: object) => unknown>();
+
+  hang(): void {
+    for (const connection of this.connections) connection.isHanging = true;
+  }
+
+  reset(): void {
+    for (const connection of this.connections) connection.close();
+  }
 }
 
 type DialOptions = Parameters<typeof dialServer>[0];
@@ -60,6 +71,7 @@ class Connection implements Link {
       ...known,
     };
     port.connections.add(this);
+    cable.connections.add(this);
   }
 
   async transit(): Promise<void> {
@@ -69,6 +81,7 @@ class Connection implements Link {
 
   close(why = 'read ECONNRESET'): void {
     this.port.connections.delete(this);
+    this.#cable.connections.delete(this);
     this.#closed.abort();
     this.#break(failure('UNAVAILABLE', why));
   }
@@ -88,7 +101,8 @@ export class Network {
 
   /** What a machine dials with, in place of TLS over TCP. */
   dialerOf(cable: Cable, isAlive: () => boolean): typeof dialServer {
-    return (options) => new SimulatedChannel(() => this.#connect(options, cable, isAlive), options);
+    return (options) =>
+      new SimulatedChannel(() => this.#connect(options, cable, isAlive), options, cable);
   }
 
   async #connect(options: DialOptions, cable: Cable, isAlive: () => boolean): Promise<Connection> {
@@ -136,9 +150,11 @@ function chainOf(credentials: TlsCredentials): readonly Uint8Array[] {
 class SimulatedChannel implements RpcChannel {
   readonly #dial: () => Promise<Connection>;
   readonly #options: DialOptions;
+  readonly #cable: Cable;
   #connection: Promise<Connection> | undefined;
 
-  constructor(dial: () => Promise<Connection>, options: DialOptions) {
+  constructor(dial: () => Promise<Connection>, options: DialOptions, cable: Cable) {
+    this.#cable = cable;
     this.#dial = dial;
     this.#options = options;
   }
@@ -146,12 +162,14 @@ class SimulatedChannel implements RpcChannel {
   unary: RpcChannel['unary'] = async (method, request, options = {}) => {
     const connection = this.#connected();
     try {
-      return await callOnce(
+      const answer = await callOnce(
         (one, own) => this.#open(connection, one, own),
         method,
         request,
         options,
       );
+      await this.#cable.meddlers.get(method.path)?.(answer as object);
+      return answer;
     } catch (error) {
       if (hasCode(error, 'DEADLINE_EXCEEDED') && connection === this.#connection) this.reconnect();
       throw error;

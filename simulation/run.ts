@@ -1,60 +1,136 @@
-import { hasCode, messageOf } from '../common/errors/spiffe-error.ts';
-import type { Logger } from '../common/log/logger.ts';
-import { disturbances } from './disturbances.ts';
-import { seed as seedCrypto } from './seeded-crypto.ts';
+import { messageOf, SpiffeError } from '../common/errors/spiffe-error.ts';
+import { findLoss, inspect } from './checks/inspection.ts';
+import { whyStranded } from './checks/stranded.ts';
+import { seed as seedRandomness } from './determinism.ts';
+import { commandDisturbances } from './disturbances/commands.ts';
+import { connectionDisturbances } from './disturbances/connections.ts';
+import type { Trouble } from './disturbances/disturbance.ts';
+import { machineDisturbances } from './disturbances/machines.ts';
+import { hourMs, minuteMs, recoveryMs } from './time.ts';
 import { World } from './world.ts';
 
-const minuteMs = 60_000;
-const hourMs = 60 * minuteMs;
-/** By then all is as it should be again, without a person. */
-const recoveryMs = 20 * minuteMs;
+interface RunOptions {
+  readonly seed: number;
+  readonly lengthMs: number;
+  /** No timer fires late, which costs many times as much. */
+  readonly isExact?: boolean;
+  /** Gets the whole story, with the logs of the programs. */
+  readonly print?: ((line: string) => void) | undefined;
+}
 
 interface Outcome {
-  readonly seed: number;
   readonly simulatedMs: number;
-  /** What went wrong; undefined when nothing did. */
+  readonly events: number;
+  /** Why agents needed a new join token. */
+  readonly rescues: readonly string[];
+  /** Undefined when every promise was kept. */
   readonly violation: string | undefined;
+  /** Since everything was last found well. */
   readonly story: readonly string[];
 }
 
-/** One run: things go wrong for a while, several at once, and are put right; then all must be well. */
-export async function simulate(
-  seed: number,
-  lengthMs: number,
-  logOf?: (name: string) => Logger,
-): Promise<Outcome> {
-  seedCrypto(seed);
-  const world = new World(seed, logOf);
-  const { universe } = world;
+const disturbances = Object.values({
+  ...machineDisturbances,
+  ...connectionDisturbances,
+  ...commandDisturbances,
+});
+
+/** One run, in episodes: several things go wrong at once and are put right; then all must be well. */
+export async function simulate({
+  isExact = false,
+  lengthMs,
+  print,
+  seed,
+}: RunOptions): Promise<Outcome> {
+  seedRandomness(seed);
+  const world = new World(seed, print);
+  const { story, universe } = world;
+  const rescues: string[] = [];
+  universe.isExact = isExact;
   await world.begin();
-  let fault = world.violation ?? (await world.complaint());
-  while (fault === undefined && universe.now < lengthMs) {
-    await disturb(world);
+  await requireWell(world);
+  while (story.violation === undefined && universe.now < lengthMs) {
+    const troubles = await disturb(world);
     await universe.pass(recoveryMs);
-    fault = world.violation ?? (await world.complaint());
-    await universe.pass(world.random(20) * hourMs);
-    fault ??= world.violation ?? (await world.complaint());
+    if (troubles.some(({ blocksRenewal }) => blocksRenewal)) rescues.push(...(await rescue(world)));
+    await requireWell(world);
+    for (const { afterRecovery } of troubles) {
+      if (afterRecovery === undefined) continue;
+      story.tell('the operator finishes what was begun');
+      await attempt(world, afterRecovery);
+    }
+    await live(world, hourMs + world.random(48 * hourMs), []);
   }
-  return { seed, simulatedMs: universe.now, violation: fault, story: world.story };
+  for (const machine of world.machines) machine.kill();
+  await world.database.store.close();
+  const { lines, violation } = story;
+  return {
+    simulatedMs: universe.now,
+    events: universe.eventsRun,
+    rescues,
+    violation,
+    story: lines,
+  };
 }
 
-async function disturb(world: World): Promise<void> {
-  const undo: (() => void)[] = [];
-  for (let left = 1 + world.random(4); left > 0; left--) {
-    const disturbance = disturbances[world.random(disturbances.length)];
-    try {
-      const done = await disturbance?.(world);
-      if (done !== undefined) undo.push(done);
-    } catch (error) {
-      // An operator's command may find no server, no database, or a wrong clock.
-      if (!hasCode(error, 'UNAVAILABLE', 'DEADLINE_EXCEEDED', 'FAILED_PRECONDITION', 'INTERNAL'))
-        throw error;
-      world.tell(`a command failed: ${messageOf(error)}`);
-    }
-    await world.universe.pass(world.random(120) * minuteMs);
-    // Some things pass before the next begins.
-    if (world.random(3) === 0) undo.pop()?.();
+/** Draws from a few kinds only, so that the same kinds meet more often than among all. */
+async function disturb(world: World): Promise<readonly Trouble[]> {
+  const kinds = Array.from({ length: 2 + world.random(6) }, () => world.pick(disturbances));
+  const troubles: Trouble[] = [];
+  const lasting: Trouble[] = [];
+  for (let left = 2 + world.random(6); left > 0; left--) {
+    const trouble = (await attempt(world, () => world.pick(kinds)(world))) ?? {};
+    troubles.push(trouble);
+    lasting.splice(world.random(lasting.length + 1), 0, trouble);
+    await live(world, world.random(world.pick([1_000, minuteMs, hourMs, 16 * hourMs])), troubles);
+    void world.pick(world.workloads).fetchToken();
+    if (world.random(4) === 0) lasting.pop()?.end?.();
   }
-  for (const done of undo.reverse()) done();
-  world.tell('all is put right');
+  for (const { end } of lasting) end?.();
+  world.story.tell('all is put right');
+  return troubles;
+}
+
+/** Lets time pass. Nobody may lose an identity unless one of the troubles excuses it. */
+async function live(world: World, ms: number, troubles: readonly Trouble[]): Promise<void> {
+  const { story, universe } = world;
+  const isExcused = troubles.some(({ blocksRenewal }) => blocksRenewal);
+  for (let leftMs = ms; leftMs > 0 && story.violation === undefined; leftMs -= hourMs) {
+    await universe.pass(Math.min(leftMs, hourMs));
+    const loss = isExcused ? undefined : findLoss(world);
+    if (loss !== undefined) story.violate(loss);
+  }
+}
+
+async function rescue(world: World): Promise<readonly string[]> {
+  const reasons = [];
+  for (const agent of world.agents) {
+    const reason = whyStranded(world, agent);
+    if (reason === undefined) continue;
+    reasons.push(reason);
+    world.story.tell(`${agent.name} gets a new join token: ${reason}`);
+    await attempt(world, () => world.operator.admit(agent));
+    await world.universe.pass(5 * minuteMs);
+  }
+  return reasons;
+}
+
+async function requireWell(world: World): Promise<void> {
+  const { operator, story } = world;
+  const complaint = await inspect(world);
+  if (complaint !== undefined) story.violate(complaint);
+  if (story.violation !== undefined) return;
+  story.lines = [];
+  operator.forgetOldGrants();
+}
+
+/** A command may find no server, no database, no key, or an authority that has rotated meanwhile. */
+async function attempt<T>({ story }: World, command: () => T | Promise<T>): Promise<T | undefined> {
+  try {
+    return await command();
+  } catch (error) {
+    if (!(error instanceof SpiffeError)) throw error;
+    story.tell(`that failed: ${messageOf(error)}`);
+    return undefined;
+  }
 }

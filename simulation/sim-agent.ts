@@ -1,99 +1,82 @@
-import { mkdtempSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { startAgent, type RunningAgent } from '../agent/agent.ts';
 import type { WorkloadAttestor } from '../agent/callers/workload-attestation.ts';
 import { noAgentData } from '../agent/storage/agent-data.ts';
-import { silentLogger, type Logger } from '../common/log/logger.ts';
+import type { AgentState } from '../agent/svid/keeper.ts';
 import { Secret } from '../common/secret/secret.ts';
 import { noMetrics } from '../common/telemetry/metrics.ts';
-import { certificatesToPem } from '../common/x509/pem.ts';
 import { loadAgentConfig } from '../testkit/load-config.ts';
 import type { Endpoint } from './calls.ts';
 import { Disk } from './disk.ts';
-import type { Cable, Network } from './network.ts';
+import { folder, putFile } from './files.ts';
+import { Kubelet, type ApiServer } from './kubernetes.ts';
+import { Machine, type Life } from './machine.ts';
+import { Cable, type Network } from './network.ts';
 import { byPath } from './sim-server.ts';
-import { MachineClock, type Universe } from './universe.ts';
-import type { Workload } from './workload.ts';
+import type { Universe } from './universe.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'sigil-simulation-'));
-const bundlePath = join(folder, 'bundle.pem');
-
-/** What an operator put onto the nodes: the roots of now. */
-export function publishRoots(ders: readonly Uint8Array[]): void {
-  writeFileSync(bundlePath, certificatesToPem(ders));
+interface Surroundings {
+  readonly universe: Universe;
+  readonly network: Network;
+  readonly apiServer: ApiServer;
 }
 
-function configOf(name: string) {
-  const path = join(folder, `${name}.conf`);
-  writeFileSync(
-    path,
+const config = loadAgentConfig({
+  path: putFile(
+    'agent.conf',
     `agent {
       trust_domain = "sim.test"
       server_address = "server"
       server_port = "8081"
       data_dir = "${folder}"
-      socket_path = "${folder}/${name}.sock"
-      trust_bundle_path = "${bundlePath}"
-      experimental { sync_interval = "1m" }
+      socket_path = "${folder}/agent.sock"
+      trust_bundle_path = "${folder}/bundle.pem"
+      rebootstrap_mode = "auto"
+      rebootstrap_delay = "1m"
+      experimental { sync_interval = "20s" }
     }
     plugins {
       NodeAttestor "join_token" { plugin_data {} }
       KeyManager "memory" { plugin_data {} }
       WorkloadAttestor "unix" { plugin_data {} }
     }`,
-  );
-  return loadAgentConfig({ path });
-}
+  ),
+});
 
 /** A node with an agent on it: the real program, with simulated edges. */
-export class SimAgent {
-  readonly name: string;
+export class SimAgent extends Machine {
   readonly isReattestable: boolean;
   readonly disk = new Disk(noAgentData);
-  readonly cable: Cable = { isUp: true, delayMs: 5 };
-  readonly workloads: Workload[] = [];
+  readonly cable = new Cable();
+  readonly kubelet: Kubelet;
   /** Attestors that cannot tell at the moment. */
   readonly failing = new Set<string>();
-  offsetMs = 0;
+  /** Called when the connections to its socket end. */
+  readonly onUnplug = new Set<() => void>();
   joinToken = '';
   socket: Endpoint | undefined;
-  agent: RunningAgent | undefined;
-  readonly #universe: Universe;
+  #agent: RunningAgent | undefined;
   readonly #network: Network;
-  readonly #log: Logger;
-  readonly #config;
-  #run = 0;
 
   constructor(
     name: string,
     isReattestable: boolean,
-    universe: Universe,
-    network: Network,
-    log = silentLogger,
+    { apiServer, network, universe }: Surroundings,
   ) {
-    this.name = name;
+    super(name, universe);
     this.isReattestable = isReattestable;
-    this.#universe = universe;
+    this.kubelet = new Kubelet(apiServer);
     this.#network = network;
-    this.#log = log;
-    this.#config = configOf(name);
   }
 
-  get isRunning(): boolean {
-    return this.socket !== undefined;
+  get state(): AgentState | undefined {
+    return this.#agent?.serving.state;
   }
 
-  /** Called when it ends by itself. */
-  onFailure: (error: unknown) => void = () => undefined;
-
-  start(): void {
-    const run = ++this.#run;
-    const isAlive = () => this.#run === run;
-    const clock = new MachineClock(this.#universe, () => this.offsetMs, isAlive);
+  protected async boot(life: Life): Promise<void> {
+    const { clock, isAlive, log } = life;
     const { disk } = this;
     const stored = { data: disk.data };
-    startAgent(this.#config, {
+    const agent = await startAgent(config, {
       plugins: {
         storesSvids: false,
         validate: () => Promise.resolve([]),
@@ -113,11 +96,13 @@ export class SimAgent {
                 });
               },
             },
-            workloadAttestors: ['unix', 'k8s'].map((name) => this.#attestor(name)),
+            workloadAttestors: [unix, this.kubelet.createAttestor(this.name, life)].map((one) =>
+              this.#fallible(one),
+            ),
             svidStores: [],
           }),
       },
-      log: this.#log,
+      log,
       clock,
       metrics: noMetrics,
       env: { HOST_PROC: folder },
@@ -138,39 +123,38 @@ export class SimAgent {
             return stored.data;
           },
           update(changes) {
-            if (!isAlive()) return;
             const next = { ...stored.data, ...changes };
-            disk.write(() => (disk.data = next));
+            disk.write('data', isAlive, () => (disk.data = next));
             stored.data = next;
           },
         }),
       },
-    }).then(
-      (agent) => {
-        if (isAlive()) this.agent = agent;
-      },
-      (error: unknown) => {
-        if (isAlive()) this.onFailure(error);
-      },
-    );
+    });
+    if (isAlive()) this.#agent = agent;
   }
 
-  /** As kill -9 or a power cut. */
-  kill(): void {
-    this.#run++;
+  protected unplug(): void {
     this.socket = undefined;
-    this.agent = undefined;
-    for (const workload of this.workloads) workload.cutOff();
+    this.#agent = undefined;
+    this.cable.reset();
+    for (const listener of this.onUnplug) listener();
   }
 
-  #attestor(name: string): WorkloadAttestor {
+  #fallible(attestor: WorkloadAttestor): WorkloadAttestor {
+    const { name } = attestor;
     return {
       name,
-      attest: (pid) => {
-        if (this.failing.has(name)) return Promise.reject(new Error(`${name}: connection refused`));
-        const workload = this.workloads.find((one) => one.pid === pid);
-        return Promise.resolve(workload?.selectors.filter(({ type }) => type === name) ?? []);
-      },
+      attest: (pid, signal) =>
+        this.failing.has(name)
+          ? Promise.reject(new Error(`${name} cannot tell`))
+          : attestor.attest(pid, signal),
+      ...(attestor.watch && { watch: attestor.watch.bind(attestor) }),
     };
   }
 }
+
+/** Each process runs as a user of its own. */
+const unix: WorkloadAttestor = {
+  name: 'unix',
+  attest: (pid) => Promise.resolve([{ type: 'unix', value: `uid:${pid}` }]),
+};

@@ -1,38 +1,46 @@
 /**
- * usage: npm run simulate -- [--seed N] [--days N]
+ * usage: npm run simulate -- [--seed N | --from N] [--days N] [--exact] [--log]
  *
  * Runs the simulated world of one seed, or of one after the other until it is stopped. For what goes wrong it prints
  * the seed, which gives the same run again, and the end of the story.
  */
-import './seeded-crypto.ts';
+import './determinism.ts';
 import { parseArgs } from 'node:util';
 import { systemClock } from '../common/clock/clock.ts';
 import { simulate } from './run.ts';
+import { dayMs } from './time.ts';
 
-const dayMs = 86_400_000;
 const { values } = parseArgs({
-  options: { seed: { type: 'string' }, days: { type: 'string', default: '30' } },
+  options: {
+    seed: { type: 'string' },
+    from: { type: 'string', default: String(Math.floor(systemClock.now() / 1000)) },
+    days: { type: 'string', default: '30' },
+    exact: { type: 'boolean', default: false },
+    log: { type: 'boolean', default: false },
+  },
 });
-const days = wholeNumber('days', values.days);
+const print = (line: string) => void process.stdout.write(`${line}\n`);
+const options = {
+  lengthMs: wholeNumber('days', values.days) * dayMs,
+  isExact: values.exact,
+  print: values.log ? print : undefined,
+};
 const only = values.seed === undefined ? undefined : wholeNumber('seed', values.seed);
-let simulatedMs = 0;
-let violations = 0;
-for (let seed = only ?? Math.floor(systemClock.now() / 1000); ; seed++) {
-  const outcome = await simulate(seed, days * dayMs);
-  simulatedMs += outcome.simulatedMs;
-  if (outcome.violation !== undefined) {
-    violations++;
-    process.stdout.write(
-      `seed ${seed}: ${outcome.violation}\n  ${outcome.story.slice(-20).join('\n  ')}\n`,
-    );
+const total = { days: 0, violations: 0 };
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit());
+for (let seed = only ?? wholeNumber('from', values.from); seed <= (only ?? Infinity); seed++) {
+  const { events, rescues, simulatedMs, story, violation } = await simulate({ ...options, seed });
+  total.days += simulatedMs / dayMs;
+  if (violation !== undefined) {
+    total.violations++;
+    process.exitCode = 1;
+    print([`seed ${seed}: ${violation}`, ...story].join('\n  '));
   }
-  process.stdout.write(
-    `seed ${seed} done: ${Math.round(simulatedMs / dayMs)} simulated days, ${violations} violations\n`,
+  for (const reason of rescues) print(`seed ${seed}: an agent needed a new join token: ${reason}`);
+  print(
+    `seed ${seed} done after ${events} events; in all ${Math.round(total.days)} days, ${total.violations} violations`,
   );
-  if (only !== undefined) break;
 }
-// What was killed in the world never ends by itself.
-process.exit(violations === 0 ? 0 : 1);
 
 function wholeNumber(name: string, text: string): number {
   const value = Number(text);

@@ -1,22 +1,41 @@
-import './seeded-crypto.ts';
+import './determinism.ts';
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { systemClock } from '../common/clock/clock.ts';
 import { simulate } from './run.ts';
+import { dayMs } from './time.ts';
 
-const hourMs = 3_600_000;
-/** The last one is another each time; a failure names it, and `npm run simulate -- --seed N` shows it again. */
-const seeds = [1, 2, Math.floor(systemClock.now() / 1000)];
+const fixedSeeds = [1, 2];
 
-for (const seed of seeds) {
-  test(`in the world of seed ${seed} no identity is lost, and none is another's`, async () => {
-    const { story, violation } = await simulate(seed, 36 * hourMs);
-    assert.equal(violation, undefined, story.slice(-20).join('\n'));
+for (const seed of [...fixedSeeds, seedOfSource()]) {
+  test(`in a month of the world of seed ${seed} no identity is lost, and none is another's`, async () => {
+    const { story, violation } = await simulate({ seed, lengthMs: 30 * dayMs });
+    const hint = `npm run simulate -- --seed ${seed} --log`;
+    assert.equal(violation, undefined, [...story, hint].join('\n'));
   });
 }
 
-test('the same seed gives the same story', async () => {
-  const [first, second] = [await simulate(7, 8 * hourMs), await simulate(7, 8 * hourMs)];
-  assert.ok(first.story.length > 3);
-  assert.deepEqual(first, second);
+test('the same seed gives the same events and the same log', async () => {
+  const run = async () => {
+    const lines: string[] = [];
+    // Authority IDs come from keys, which no seed decides.
+    const print = (line: string) => void lines.push(line.replace(/\b[0-9a-f]{40}\b/g, 'ID'));
+    return { ...(await simulate({ seed: 7, lengthMs: 3 * dayMs, print })), lines };
+  };
+  const first = await run();
+  assert.ok(first.lines.length > 100);
+  assert.deepEqual(await run(), first);
 });
+
+/** Each change of the code gets a new world, and one tree always gets the same. */
+function seedOfSource(): number {
+  const cwd = join(import.meta.dirname, '..');
+  const paths = globSync('{agent,common,sds,server,simulation}/**/*.ts', { cwd });
+  const hash = createHash('sha256');
+  for (const path of paths.filter((one) => !one.endsWith('.test.ts')).sort()) {
+    hash.update(readFileSync(join(cwd, path)));
+  }
+  return hash.digest().readUInt32BE();
+}

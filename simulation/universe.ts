@@ -1,23 +1,32 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { Clock } from '../common/clock/clock.ts';
+import { settle } from './determinism.ts';
+import { minuteMs } from './time.ts';
 
 interface Event {
-  readonly at: number;
-  readonly order: number;
-  run: (() => void) | undefined;
+  readonly dueMs: number;
+  /** When it runs: later than it is due by the slack. */
+  atMs: number;
+  readonly run: () => void;
 }
 
-/** The one time of a simulated world, and what happens in it, in order. */
-export class Universe {
-  readonly startMs: number;
-  #now = 0;
-  #order = 0;
-  /** A binary heap by time, then by order of arrival. */
-  readonly #events: Event[] = [];
+const startMs = Date.UTC(2026, 0, 1);
+export const mostSlackMs = 30 * minuteMs;
+/** The slack as a share of the time since the last `stir`. */
+const slackShare = 0.2;
+/** Shorter timers only batch work, and are always exact. */
+const shortestLateMs = 100;
 
-  constructor(startMs = Date.UTC(2026, 0, 1)) {
-    this.startMs = startMs;
-  }
+/**
+ * The one time of a simulated world, and its events in order. Idle programs poll every few seconds, which would be
+ * nearly all the cost of a run. So their timers fire late, and the later the longer nothing has changed in the world.
+ */
+export class Universe {
+  /** While true, no timer is late. */
+  isExact = false;
+  eventsRun = 0;
+  #now = 0;
+  #stirredMs = 0;
+  /** The next event is last. */
+  readonly #events: Event[] = [];
 
   /** Since the world began. */
   get now(): number {
@@ -26,117 +35,76 @@ export class Universe {
 
   /** The true date. */
   get date(): number {
-    return this.startMs + this.#now;
+    return startMs + this.#now;
   }
 
   get pending(): number {
     return this.#events.length;
   }
 
+  /** How late a timer that is set now fires. */
+  get slackMs(): number {
+    if (this.isExact) return 0;
+    return Math.min(Math.floor((this.#now - this.#stirredMs) * slackShare), mostSlackMs);
+  }
+
+  /** Something changed in the world: all timers are on time again. */
+  stir(): void {
+    this.#stirredMs = this.#now;
+    for (const event of this.#events) event.atMs = Math.max(event.dueMs, this.#now);
+    this.#events.sort((a, b) => b.dueMs - a.dueMs);
+  }
+
+  /** An exact timer; returns its cancel. */
   after(ms: number, run: () => void): () => void {
-    if (ms === Infinity) return () => undefined;
-    const event: Event = { at: this.#now + Math.max(ms, 0), order: this.#order++, run };
-    this.#push(event);
-    return () => (event.run = undefined);
+    return this.#add(ms, 0, run);
+  }
+
+  /** A timer of a program, which may fire late. */
+  afterAtLeast(ms: number, run: () => void): () => void {
+    return this.#add(ms, ms < shortestLateMs ? 0 : this.slackMs, run);
   }
 
   wait(ms: number): Promise<void> {
     return new Promise((resolve) => this.after(ms, resolve));
   }
 
-  /** Lets time pass; what an event started has settled before the next one. */
-  async pass(ms: number): Promise<void> {
-    const end = this.#now + ms;
-    await settle();
-    for (let next = this.#events[0]; next !== undefined && next.at <= end; next = this.#events[0]) {
-      this.#pop();
-      if (next.run === undefined) continue;
-      this.#now = next.at;
+  waitAtLeast(ms: number): Promise<void> {
+    return new Promise((resolve) => this.afterAtLeast(ms, resolve));
+  }
+
+  /** Lets time pass, or less of it when `isOver` says so. What an event starts has settled before the next event. */
+  async pass(ms: number, isOver = () => false): Promise<void> {
+    const endMs = this.#now + ms;
+    for (await settle(); !isOver(); await settle()) {
+      const next = this.#events.at(-1);
+      this.#now = Math.min(next?.atMs ?? endMs, endMs);
+      if (next === undefined || next.atMs > endMs) return;
+      this.#events.pop();
+      this.eventsRun++;
       next.run();
-      await settle();
     }
-    this.#now = end;
   }
 
-  #push(event: Event): void {
-    const heap = this.#events;
-    let at = heap.length;
-    heap.push(event);
-    while (at > 0) {
-      const parent = (at - 1) >> 1;
-      const above = heap[parent];
-      if (above === undefined || isBefore(above, event)) break;
-      heap[at] = above;
-      at = parent;
-    }
-    heap[at] = event;
+  /** Lets time pass until the promise has settled; it must have a deadline. */
+  async until<T>(promise: Promise<T>): Promise<T> {
+    let isOver = false;
+    const over = () => (isOver = true);
+    promise.then(over, over);
+    await this.pass(Infinity, () => isOver);
+    return promise;
   }
 
-  #pop(): void {
-    const heap = this.#events;
-    const last = heap.pop();
-    if (last === undefined || heap.length === 0) return;
-    let at = 0;
-    for (;;) {
-      let child = 2 * at + 1;
-      const [left, right] = [heap[child], heap[child + 1]];
-      if (left !== undefined && right !== undefined && isBefore(right, left)) child++;
-      const below = heap[child];
-      if (below === undefined || isBefore(last, below)) break;
-      heap[at] = below;
-      at = child;
-    }
-    heap[at] = last;
-  }
-}
-
-function isBefore(a: Event, b: Event): boolean {
-  return a.at < b.at || (a.at === b.at && a.order < b.order);
-}
-
-/** Nothing in the world waits for anything real, so that a few turns of the loop are enough. */
-async function settle(): Promise<void> {
-  for (let turn = 0; turn < 2; turn++) await nextTurn();
-}
-
-/** The clocks of one machine. Its timers end with the program that set them. */
-export class MachineClock implements Clock {
-  readonly #universe: Universe;
-  readonly #isAlive: () => boolean;
-  readonly #offsetMs: () => number;
-
-  constructor(universe: Universe, offsetMs: () => number, isAlive: () => boolean) {
-    this.#universe = universe;
-    this.#offsetMs = offsetMs;
-    this.#isAlive = isAlive;
-  }
-
-  now(): number {
-    return Math.floor(this.#universe.date + this.#offsetMs());
-  }
-
-  monotonic(): number {
-    return this.#universe.now + 1;
-  }
-
-  after(ms: number, run: () => void): () => void {
-    return this.#universe.after(ms, () => {
-      if (this.#isAlive()) run();
-    });
-  }
-
-  sleep(ms: number, signal?: AbortSignal): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const abort = () => {
-        cancel();
-        reject(signal?.reason instanceof Error ? signal.reason : new Error('aborted'));
-      };
-      const cancel = this.after(ms, () => {
-        signal?.removeEventListener('abort', abort);
-        resolve();
-      });
-      if (signal?.aborted === true) abort();
-      else signal?.addEventListener('abort', abort, { once: true });
-    });
+  #add(ms: number, slackMs: number, run: () => void): () => void {
+    if (ms === Infinity) return () => undefined;
+    const events = this.#events;
+    // As in Node, a timer takes at least a millisecond.
+    const dueMs = this.#now + Math.max(Math.ceil(ms), 1);
+    const event = { dueMs, atMs: dueMs + slackMs, run };
+    events.splice(events.findLastIndex(({ atMs }) => atMs > event.atMs) + 1, 0, event);
+    return () => {
+      const at = events.indexOf(event);
+      if (at >= 0) events.splice(at, 1);
+    };
   }
 }

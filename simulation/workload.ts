@@ -1,140 +1,93 @@
-import type { CallOptions, LocalPeer, Method } from '../common/rpc/contract.ts';
 import { workloadService } from '../common/rpc/services/workload.ts';
 import type { Selector } from '../common/spiffe/selector.ts';
-import { splitCertificates } from '../agent/workload-client/split-certificates.ts';
-import { callOnce, failure, openCall, type Endpoint, type Link } from './calls.ts';
+import { LocalConnection } from './local-connection.ts';
+import type { SimAgent } from './sim-agent.ts';
 import type { Universe } from './universe.ts';
+import { clients, type Holding } from './workload-clients.ts';
 
-/** An identity as a workload has it. */
-export interface HeldSvid {
-  readonly spiffeId: string;
-  readonly chainDer: readonly Uint8Array[];
-  readonly keyDer: Uint8Array;
-  readonly rootsDer: readonly Uint8Array[];
-}
-
-/** What a workload hears; the world checks it. */
+/** Hears everything that a workload is told. */
 export interface Witness {
-  svids(workload: Workload, held: readonly HeldSvid[]): void;
+  given(workload: Workload, holding: Holding): void;
   token(workload: Workload, spiffeId: string, token: string): void;
   refused(workload: Workload, error: unknown): void;
 }
 
-/** Where it runs. */
-interface Node {
-  /** Of the agent, while that runs. */
-  readonly socket: Endpoint | undefined;
-}
-
-const options: CallOptions = { metadata: { 'workload.spiffe.io': 'true' } };
-
-/** A process that wants an identity, as go-spiffe does: one stream, opened again when it ends. */
+/** A pod that follows its identity over one stream, and opens it again when it ends. */
 export class Workload {
   readonly name: string;
-  readonly pid: number;
+  readonly node: SimAgent;
   readonly selectors: readonly Selector[];
-  held: readonly HeldSvid[] = [];
+  holding: Holding | undefined;
+  /** Why its stream ended; undefined once it is served again. */
   lastError: unknown;
-  readonly #node: Node;
+  readonly #pid: number;
   readonly #universe: Universe;
   readonly #witness: Witness;
-  /** How each open connection is broken. */
-  readonly #open = new Set<(error: unknown) => void>();
-  #connections = 0;
+  #incarnation = 0;
+  readonly #open = new Set<LocalConnection>();
 
-  constructor(name: string, pid: number, node: Node, universe: Universe, witness: Witness) {
+  constructor(name: string, pid: number, node: SimAgent, universe: Universe, witness: Witness) {
     this.name = name;
-    this.pid = pid;
+    this.node = node;
     this.selectors = [
       { type: 'k8s', value: `sa:${name}` },
       { type: 'unix', value: `uid:${pid}` },
     ];
-    this.#node = node;
+    this.#pid = pid;
     this.#universe = universe;
     this.#witness = witness;
+    node.onUnplug.add(() => this.#closeAll());
+    node.kubelet.run(pid, name);
   }
 
-  start(): void {
-    void this.#follow();
-    void this.#askForTokens();
-  }
-
-  /** The agent's process ended, and with it its connections. */
-  cutOff(): void {
-    const error = failure('UNAVAILABLE', 'read ECONNRESET');
-    for (const cut of this.#open) cut(error);
-    this.#open.clear();
-  }
-
-  async #follow(): Promise<never> {
+  /** Runs for ever. */
+  async follow(client: keyof typeof clients): Promise<never> {
     for (;;) {
-      try {
-        const { open } = this.#connect();
-        const stream = open(workloadService.FetchX509SVID, options);
-        await stream.send({});
-        stream.end();
-        for await (const { svids } of stream.messages) {
-          this.held = svids.map((svid) => ({
-            spiffeId: svid.spiffe_id,
-            chainDer: splitCertificates(svid.x509_svid),
-            keyDer: svid.x509_svid_key,
-            rootsDer: splitCertificates(svid.bundle),
-          }));
+      this.lastError = await this.#connected(async (connection) => {
+        for await (const holding of clients[client](connection)) {
+          this.#witness.given(this, holding);
+          this.holding = holding;
           this.lastError = undefined;
-          this.#witness.svids(this, this.held);
         }
-      } catch (error) {
-        this.lastError = error;
-        this.#witness.refused(this, error);
-      }
-      await this.#universe.wait(5_000);
+      });
+      await this.#universe.waitAtLeast(5_000);
     }
   }
 
-  async #askForTokens(): Promise<never> {
-    for (;;) {
-      await this.#universe.wait(1_800_000 + this.pid * 1_000);
-      try {
-        const { close, open } = this.#connect();
-        const request = { audience: ['peer'] };
-        const asked = callOnce(open, workloadService.FetchJWTSVID, request, options);
-        const { svids } = await asked.finally(close);
-        for (const { spiffe_id: id, svid } of svids) this.#witness.token(this, id, svid);
-      } catch (error) {
-        this.#witness.refused(this, error);
-      }
-    }
+  /** Resolves to the error, if it gets none. */
+  fetchToken(): Promise<unknown> {
+    return this.#connected(async (connection) => {
+      const { svids } = await connection.call(workloadService.FetchJWTSVID, { audience: ['peer'] });
+      for (const { spiffe_id: id, svid } of svids) this.#witness.token(this, id, svid);
+    });
   }
 
-  #connect() {
-    const { socket } = this.#node;
-    if (socket === undefined) throw failure('UNAVAILABLE', 'connect ENOENT');
-    const broken = Promise.withResolvers<never>();
-    broken.promise.catch(() => undefined);
-    const closed = new AbortController();
-    const cut = (error: unknown) => {
-      closed.abort();
-      broken.reject(error);
-    };
-    this.#open.add(cut);
-    const peer: LocalPeer = {
-      kind: 'local',
-      connectionId: `${this.name}-${this.#connections++}`,
-      pid: this.pid,
-      uid: 1000,
-      gid: 1000,
-      isAlive: () => true,
-      closed: closed.signal,
-    };
-    const link: Link = { peer, transit: () => Promise.resolve(), broken: broken.promise };
-    const clock = { after: (ms: number, run: () => void) => this.#universe.after(ms, run) };
-    return {
-      open: <Q, R>(method: Method<Q, R>, own: CallOptions) =>
-        openCall(() => socket, Promise.resolve(link), method, own, clock),
-      close: () => {
-        this.#open.delete(cut);
-        closed.abort();
-      },
-    };
+  /** A new pod takes its place, and its process gets the same PID. */
+  replacePod(): void {
+    this.#incarnation++;
+    this.holding = undefined;
+    this.#closeAll();
+    this.node.kubelet.run(this.#pid, this.name);
+  }
+
+  #closeAll(): void {
+    for (const connection of this.#open) connection.close();
+  }
+
+  async #connected(work: (connection: LocalConnection) => Promise<void>): Promise<unknown> {
+    const incarnation = this.#incarnation;
+    const isAlive = () => this.#incarnation === incarnation;
+    try {
+      const connection = new LocalConnection(this.node.socket, this.#universe, this.#pid, isAlive);
+      this.#open.add(connection);
+      await work(connection).finally(() => {
+        this.#open.delete(connection);
+        connection.close();
+      });
+      return undefined;
+    } catch (error) {
+      this.#witness.refused(this, error);
+      return error;
+    }
   }
 }

@@ -1,0 +1,19 @@
+import { certificatesFromPem } from '../../common/x509/pem.ts';
+import type { SimAgent } from '../sim-agent.ts';
+import type { World } from '../world.ts';
+import { chainsTo, leafOf } from './honest-peer.ts';
+
+/**
+ * A join token works once, so some outages leave an agent with nothing to prove itself or its server by. Says why only
+ * a person can bring this agent back; undefined when it must recover alone.
+ */
+export function whyStranded({ servers, universe }: World, agent: SimAgent): string | undefined {
+  if (agent.isReattestable) return undefined;
+  const { bundleDer, svidDer } = agent.disk.data;
+  if (leafOf(svidDer).notAfterMs <= universe.date) return 'its X509-SVID expired';
+  const chains = servers.flatMap(({ port }) =>
+    port ? [certificatesFromPem(port.credentials().chainPem)] : [],
+  );
+  const knowsNone = chains.length > 0 && !chains.some((chain) => chainsTo(chain, bundleDer));
+  return knowsNone ? 'it missed a change of the CA' : undefined;
+}

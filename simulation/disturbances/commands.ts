@@ -1,0 +1,97 @@
+import { localAuthorityService as authorities } from '../../common/rpc/services/local-authority.ts';
+import { svidService } from '../../common/rpc/services/svid.ts';
+import type { Grant } from '../operator.ts';
+import { minuteMs } from '../time.ts';
+import type { Workload } from '../workload.ts';
+import type { World } from '../world.ts';
+import type { Disturbance } from './disturbance.ts';
+
+/** What operators do to entries and authorities. */
+export const commandDisturbances: Record<string, Disturbance> = {
+  /** The heir of a name must not get a token that was signed for its former owner. */
+  async nameMoves(world) {
+    const owner = world.pick(world.workloads);
+    const heir = world.pick(
+      world.workloads.filter((one) => one !== owner && one.node === owner.node),
+    );
+    const grant = world.operator.grantOf(owner);
+    if (grant === undefined) return undefined;
+    await change(world, owner, { path: `/name-${world.random(1e6)}` });
+    await world.universe.until(owner.fetchToken());
+    await change(world, heir, { path: grant.path });
+    await world.universe.pass(10_000);
+    await world.universe.until(heir.fetchToken());
+    return undefined;
+  },
+
+  async entryChangesWhileSigned(world) {
+    const workload = world.pick(world.workloads);
+    const changes = {
+      dnsNames: [`second-${world.random(1e6)}.test`],
+      federates: world.random(2) === 0,
+    };
+    await whileSigned(world, workload, () => change(world, workload, changes));
+    return undefined;
+  },
+
+  async entryIsDeleted(world) {
+    const workload = world.pick(world.workloads);
+    await whileSigned(world, workload, () => {
+      world.story.tell(`the entry of ${workload.name} is deleted`);
+      return world.operator.grant(workload, undefined);
+    });
+    const create = () => change(world, workload, {});
+    if (world.random(2) === 0) return { afterRecovery: create };
+    await create();
+    return undefined;
+  },
+
+  async x509AuthorityIsReplaced(world) {
+    const { story, universe, upstream } = world;
+    if (upstream === undefined) return replaceAuthority(world, 'X509');
+    story.tell('the upstream CA has a new root');
+    await upstream.addRoot();
+    await universe.pass(10 * minuteMs);
+    story.tell('the upstream CA taints its old root');
+    upstream.taintOldRoots();
+    return { afterRecovery: () => upstream.revokeTaintedRoots() };
+  },
+
+  jwtAuthorityIsReplaced: (world) => replaceAuthority(world, 'JWT'),
+};
+
+function change({ operator, random, story }: World, workload: Workload, changes: Partial<Grant>) {
+  const fresh = { path: `/name-${random(1e6)}`, dnsNames: [], federates: false };
+  const grant = { ...(operator.grantOf(workload) ?? fresh), ...changes };
+  story.tell(`the entry of ${workload.name} becomes ${JSON.stringify(grant)}`);
+  return operator.grant(workload, grant);
+}
+
+/** Has a new X509-SVID signed, and runs the command while the answer is on its way. */
+async function whileSigned(world: World, workload: Workload, command: () => Promise<unknown>) {
+  const { meddlers } = workload.node.cable;
+  const { path } = svidService.BatchNewX509SVID;
+  await change(world, workload, { dnsNames: [`first-${world.random(1e6)}.test`] });
+  meddlers.set(path, () => world.universe.wait(20_000));
+  await world.universe.pass(5_000);
+  meddlers.delete(path);
+  await command();
+}
+
+/** The steps of an operator who distrusts a key. */
+async function replaceAuthority(world: World, kind: 'X509' | 'JWT') {
+  const { operator, story, universe } = world;
+  const server = world.pick(world.servers);
+  story.tell(`${server.name} prepares a new ${kind} authority`);
+  const prepared = await operator.call(authorities[`Prepare${kind}Authority`], {}, server);
+  await universe.pass(10 * minuteMs);
+  const { active } = await operator.call(authorities[`Get${kind}AuthorityState`], {}, server);
+  const next = { authority_id: prepared.prepared_authority?.authority_id ?? '' };
+  const old = { authority_id: active?.authority_id ?? '' };
+  await whileSigned(world, world.pick(world.workloads), async () => {
+    story.tell(`${server.name} activates it and taints the old one`);
+    await operator.call(authorities[`Activate${kind}Authority`], next, server);
+    await operator.call(authorities[`Taint${kind}Authority`], old, server);
+  });
+  return { afterRecovery: () => operator.call(authorities[`Revoke${kind}Authority`], old, server) };
+}

@@ -1,0 +1,90 @@
+import { failNextKeys } from '../determinism.ts';
+import { hourMs, minuteMs } from '../time.ts';
+import { nuisance, outage, type Disturbance } from './disturbance.ts';
+
+/** What happens to clocks, programs and disks. */
+export const machineDisturbances: Record<string, Disturbance> = {
+  clockJumps(world) {
+    const machine = world.pick(world.machines);
+    const ms = world.pick([5 * minuteMs, hourMs, 26 * hourMs, 400 * hourMs]) * world.pick([1, -1]);
+    const text = `the clock of ${machine.name} is off by ${ms / minuteMs} min`;
+    return outage(world, text, (isOn) => machine.setClock(isOn ? ms : 0));
+  },
+
+  clockDrifts(world) {
+    const machine = world.pick(world.machines);
+    const drift = world.pick([0.001, 0.05]) * world.pick([1, -1]);
+    const text = `the clock of ${machine.name} drifts by ${drift * 3600} s an hour`;
+    return outage(world, text, (isOn) => machine.setClock(0, isOn ? drift : 0));
+  },
+
+  programIsDown(world) {
+    const machine = world.pick(world.machines);
+    return outage(world, `${machine.name} is down`, (isOn) =>
+      isOn ? machine.kill() : machine.start(),
+    );
+  },
+
+  programsRestart(world) {
+    for (const machine of world.pick<typeof world.machines>([world.servers, world.agents])) {
+      world.story.tell(`${machine.name} restarts`);
+      machine.kill();
+      machine.start();
+    }
+    // Workloads must be attested anew, which another trouble may prevent.
+    return { blocksRenewal: true };
+  },
+
+  programDiesAtWrite(world) {
+    const machine = world.pick(world.machines);
+    let left = 1 + world.random(5);
+    const countDown = () => {
+      if (--left !== 0) return;
+      world.story.tell(`${machine.name} dies at a write, and restarts`);
+      machine.kill();
+      world.universe.after(minuteMs, () => machine.start());
+    };
+    return outage(world, `${machine.name} may die at a write`, (isOn) => {
+      machine.disk.onWrite = isOn ? countDown : () => undefined;
+    });
+  },
+
+  diskFails(world) {
+    const { disk, name } = world.pick(world.machines);
+    const fault = world.pick(['read-only', 'nearly full']);
+    return outage(
+      world,
+      `the disk of ${name} is ${fault}`,
+      (isOn) => (disk.fault = isOn ? fault : undefined),
+    );
+  },
+
+  diskIsEmptied(world) {
+    const agent = world.pick(world.agents.filter(({ isReattestable }) => isReattestable));
+    agent.kill();
+    agent.disk.wipe();
+    return outage(world, `${agent.name} starts with an empty disk`, () => agent.start());
+  },
+
+  keysCannotBeMade(world) {
+    const count = 1 + world.random(3);
+    return nuisance(world, `the next ${count} keys cannot be made`, (isOn) =>
+      failNextKeys(isOn ? count : 0),
+    );
+  },
+
+  attestorFails(world) {
+    const { failing, name } = world.pick(world.agents);
+    const attestor = world.pick(['unix', 'k8s']);
+    const text = `attestor ${attestor} of ${name} fails`;
+    const trouble = nuisance(world, text, (isOn) => failing[isOn ? 'add' : 'delete'](attestor));
+    return { ...trouble, blocksRenewal: failing.size > 1 };
+  },
+
+  podIsReplaced(world) {
+    const workload = world.pick(world.workloads);
+    world.story.tell(`the pod of ${workload.name} is replaced`);
+    workload.replacePod();
+    return undefined;
+  },
+};

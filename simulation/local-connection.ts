@@ -1,0 +1,48 @@
+import type { CallOptions, ClientStream, Init, Method } from '../common/rpc/contract.ts';
+import { callOnce, failure, openCall, type Endpoint, type Link } from './calls.ts';
+import type { Universe } from './universe.ts';
+
+const metadata = { 'workload.spiffe.io': 'true' };
+let connections = 0;
+
+/** A connection of a process to a Unix socket. */
+export class LocalConnection {
+  readonly #socket: Endpoint;
+  readonly #universe: Universe;
+  readonly #link: Link;
+  readonly #closed = new AbortController();
+  readonly #broken = Promise.withResolvers<never>();
+
+  /** Throws UNAVAILABLE when nobody listens. */
+  constructor(socket: Endpoint | undefined, universe: Universe, pid: number, isAlive = () => true) {
+    if (socket === undefined) throw failure('UNAVAILABLE', 'connect ENOENT');
+    this.#socket = socket;
+    this.#universe = universe;
+    const [connectionId, closed] = [`local-${connections++}`, this.#closed.signal];
+    this.#broken.promise.catch(() => undefined);
+    this.#link = {
+      peer: { kind: 'local', connectionId, pid, uid: 0, gid: 0, isAlive, closed },
+      transit: () => Promise.resolve(),
+      broken: this.#broken.promise,
+    };
+  }
+
+  readonly open = <Q, R>(method: Method<Q, R>, options: CallOptions = {}): ClientStream<Q, R> =>
+    openCall(
+      () => this.#socket,
+      Promise.resolve(this.#link),
+      method,
+      { ...options, metadata },
+      this.#universe,
+    );
+
+  call<Q, R>(method: Method<Q, R>, request: Init<Q>): Promise<R> {
+    return callOnce(this.open, method, request, { timeoutMs: 60_000 });
+  }
+
+  close(): void {
+    const error = failure('UNAVAILABLE', 'read ECONNRESET');
+    this.#closed.abort(error);
+    this.#broken.reject(error);
+  }
+}

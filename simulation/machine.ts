@@ -1,0 +1,97 @@
+import type { Clock } from '../common/clock/clock.ts';
+import { silentLogger, type Logger } from '../common/log/logger.ts';
+import { minuteMs } from './time.ts';
+import type { Universe } from './universe.ts';
+
+/** One run of a program. After its end its timers do not fire, and its edges must do nothing. */
+export interface Life {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly isAlive: () => boolean;
+}
+
+/** A machine with a wall clock, and a supervisor that starts its program again when the start fails. */
+export abstract class Machine {
+  readonly name: string;
+  log: Logger = silentLogger;
+  readonly #universe: Universe;
+  #skew = { offsetMs: 0, drift: 0, sinceMs: 0 };
+  #wrongUntilMs = -Infinity;
+  #life: object | undefined;
+
+  constructor(name: string, universe: Universe) {
+    this.name = name;
+    this.#universe = universe;
+  }
+
+  get isRunning(): boolean {
+    return this.#life !== undefined;
+  }
+
+  /** How far its wall clock is ahead. */
+  get offsetMs(): number {
+    const { drift, offsetMs, sinceMs } = this.#skew;
+    return Math.floor(offsetMs + drift * (this.#universe.now - sinceMs));
+  }
+
+  /** True when the wall clock is nearly right, and the program has had a minute to notice. */
+  get knowsTheDate(): boolean {
+    return Math.abs(this.offsetMs) < minuteMs && this.#universe.now > this.#wrongUntilMs + minuteMs;
+  }
+
+  /** `drift` is the time gained per time passed. */
+  setClock(offsetMs: number, drift = 0): void {
+    const { now } = this.#universe;
+    if (this.offsetMs !== 0) this.#wrongUntilMs = now;
+    this.#skew = { offsetMs, drift, sinceMs: now };
+  }
+
+  /** Starts the program unless it runs. */
+  start(): void {
+    if (this.isRunning) return;
+    const life = (this.#life = {});
+    const isAlive = () => this.#life === life;
+    this.boot({ clock: this.#clock(isAlive), log: this.log, isAlive }).catch((error: unknown) => {
+      if (!isAlive()) return;
+      this.log.error('The program did not start', { error });
+      this.kill();
+      this.#universe.afterAtLeast(minuteMs, () => this.start());
+    });
+  }
+
+  /** As kill -9 or a power cut. */
+  kill(): void {
+    this.#life = undefined;
+    this.unplug();
+  }
+
+  protected abstract boot(life: Life): Promise<void>;
+  /** Closes the sockets and connections of the program. */
+  protected abstract unplug(): void;
+
+  #clock(isAlive: () => boolean): Clock {
+    const universe = this.#universe;
+    const after: Clock['after'] = (ms, run) =>
+      universe.afterAtLeast(ms, () => {
+        if (isAlive()) run();
+      });
+    return {
+      now: () => universe.date + this.offsetMs,
+      monotonic: () => universe.now + 1,
+      after,
+      sleep: (ms, signal) =>
+        new Promise((resolve, reject) => {
+          const abort = () => {
+            cancel();
+            reject(signal?.reason instanceof Error ? signal.reason : new Error('aborted'));
+          };
+          const cancel = after(ms, () => {
+            signal?.removeEventListener('abort', abort);
+            resolve();
+          });
+          if (signal?.aborted === true) abort();
+          else signal?.addEventListener('abort', abort, { once: true });
+        }),
+    };
+  }
+}

@@ -1,0 +1,104 @@
+import { SpiffeError } from '../common/errors/spiffe-error.ts';
+import type { Init, Method } from '../common/rpc/contract.ts';
+import { agentService } from '../common/rpc/services/agent.ts';
+import { entryService } from '../common/rpc/services/entry.ts';
+import { trustDomain } from './database.ts';
+import { LocalConnection } from './local-connection.ts';
+import { partnerDomain } from './partner.ts';
+import type { SimAgent } from './sim-agent.ts';
+import type { SimServer } from './sim-server.ts';
+import type { Universe } from './universe.ts';
+import type { Workload } from './workload.ts';
+
+/** What the entry of a workload says. */
+export interface Grant {
+  readonly path: string;
+  readonly dnsNames: readonly string[];
+  readonly federates: boolean;
+}
+
+/** The person at the admin sockets, who remembers what each workload was granted. Commands throw when they fail. */
+export class Operator {
+  /** Each grant since everything was last found well, the current one last; undefined stands for no entry. */
+  readonly #history = new Map<Workload, (Grant | undefined)[]>();
+  readonly #universe: Universe;
+  readonly #pickServer: () => SimServer;
+
+  constructor(universe: Universe, pickServer: () => SimServer) {
+    this.#universe = universe;
+    this.#pickServer = pickServer;
+  }
+
+  /** What an agent that lags may still go by. */
+  recentGrants(workload: Workload): readonly (Grant | undefined)[] {
+    return this.#history.get(workload) ?? [undefined];
+  }
+
+  grantOf(workload: Workload): Grant | undefined {
+    return this.recentGrants(workload).at(-1);
+  }
+
+  forgetOldGrants(): void {
+    for (const grants of this.#history.values()) grants.splice(0, grants.length - 1);
+  }
+
+  /** Creates, updates or deletes the entry of a workload. */
+  async grant(workload: Workload, grant: Grant | undefined): Promise<void> {
+    const before = this.grantOf(workload);
+    const grants = [...this.recentGrants(workload), grant];
+    this.#history.set(workload, grants);
+    try {
+      const status = (await this.#write(workload, before, grant)).results[0]?.status;
+      if (status?.code !== 0) throw new SpiffeError('UNAVAILABLE', status?.message ?? 'no result');
+    } catch (error) {
+      grants.pop();
+      throw error;
+    }
+  }
+
+  /** Starts an agent on an empty disk, with a join token if it needs one. */
+  async admit(agent: SimAgent): Promise<void> {
+    agent.kill();
+    agent.disk.wipe();
+    if (!agent.isReattestable) {
+      const request = { ttl: 3600, agent_id: parentOf(agent) };
+      agent.joinToken = (await this.call(agentService.CreateJoinToken, request)).value;
+    }
+    agent.start();
+  }
+
+  async call<Q, R>(
+    method: Method<Q, R>,
+    request: Init<Q>,
+    server = this.#pickServer(),
+  ): Promise<R> {
+    const connection = new LocalConnection(server.admin, this.#universe, 1);
+    return this.#universe.until(connection.call(method, request));
+  }
+
+  #write(
+    { name: id, node, selectors }: Workload,
+    before: Grant | undefined,
+    grant: Grant | undefined,
+  ) {
+    if (grant === undefined) return this.call(entryService.BatchDeleteEntry, { ids: [id] });
+    const entry = {
+      id,
+      spiffe_id: { trust_domain: trustDomain, path: grant.path },
+      parent_id: parentOf(node),
+      selectors,
+      dns_names: grant.dnsNames,
+      federates_with: grant.federates ? [partnerDomain] : [],
+    };
+    const request = { entries: [entry] };
+    if (before === undefined) return this.call(entryService.BatchCreateEntry, request);
+    return this.call(entryService.BatchUpdateEntry, request);
+  }
+}
+
+function parentOf({ isReattestable, name }: SimAgent) {
+  return {
+    trust_domain: trustDomain,
+    path: isReattestable ? `/spire/agent/sim/${name}` : `/node/${name}`,
+  };
+}

@@ -1,0 +1,57 @@
+import { SpiffeError } from '../common/errors/spiffe-error.ts';
+import { parseTrustDomain } from '../common/spiffe/trust-domain.ts';
+import { encodeBundleDocument, parseBundleDocument } from '../common/x509/bundle-document.ts';
+import type { Bundle } from '../common/spiffe/bundle.ts';
+import { createTestCa } from '../testkit/test-ca.ts';
+import { textOf } from './checks/honest-peer.ts';
+import { dayMs } from './time.ts';
+
+export const partnerDomain = parseTrustDomain('partner.test');
+
+/** What its document holds. Each is valid, and may stay for good. */
+export const documentKinds = ['a root', 'a root among unknown keys', 'JWT keys only'] as const;
+
+const unknownKeys = [
+  { use: 'jwt-svid', kty: 'OKP', crv: 'Ed25519', kid: 'new', x: 'A'.repeat(43) },
+  { use: 'x509-svid', kty: 'AKP', alg: 'ML-DSA-44' },
+];
+
+/** A federated trust domain and its bundle endpoint. */
+export class Partner {
+  mood: 'answers' | 'is away' | 'sends HTML' = 'answers';
+  /** The roots that it publishes now. */
+  rootsDer: readonly Uint8Array[] = [];
+  /** Every root that it ever had. */
+  readonly roots = new Set<string>();
+  #document = '';
+  #parsed: Bundle | undefined;
+  #sequenceNumber = 0;
+
+  /** Replaces all its keys. */
+  async publish(kind: (typeof documentKinds)[number], dateMs: number): Promise<void> {
+    const clock = { now: () => dateMs };
+    const ca = await createTestCa({ trustDomain: partnerDomain, clock, ttlMs: 3650 * dayMs });
+    const { publicKeyDer } = ca.keyPair;
+    this.roots.add(textOf(ca.rootDer));
+    this.rootsDer = kind === 'JWT keys only' ? [] : [ca.rootDer];
+    const text = encodeBundleDocument({
+      trustDomain: partnerDomain,
+      x509Authorities: this.rootsDer.map((der) => ({ der, tainted: false })),
+      jwtAuthorities: [{ keyId: 'key', publicKeyDer, expiresAtMs: 0, tainted: false }],
+      refreshHintSeconds: 900,
+      sequenceNumber: ++this.#sequenceNumber,
+    });
+    const document = JSON.parse(text) as { keys: object[] };
+    if (kind === 'a root among unknown keys') document.keys.unshift(...unknownKeys);
+    this.#document = JSON.stringify(document);
+    this.#parsed = undefined;
+  }
+
+  /** Stands in for the HTTPS request; the real parser reads the answer. */
+  async fetch(): Promise<Bundle> {
+    if (this.mood === 'is away') throw new SpiffeError('UNAVAILABLE', 'connect ECONNREFUSED');
+    if (this.mood === 'sends HTML') return parseBundleDocument(partnerDomain, '<html>');
+    this.#parsed ??= parseBundleDocument(partnerDomain, this.#document);
+    return Promise.resolve(this.#parsed);
+  }
+}

@@ -1,0 +1,52 @@
+import { messageOf } from '../common/errors/spiffe-error.ts';
+import { silentLogger, type Logger } from '../common/log/logger.ts';
+import type { Universe } from './universe.ts';
+
+/** What happened in a world, for people. */
+export class Story {
+  /** Since everything was last found well. */
+  lines: string[] = [];
+  /** The first broken promise. The story ends with it. */
+  violation: string | undefined;
+  /** The last error that a program logged. */
+  lastError: string | undefined;
+  readonly #universe: Universe;
+  readonly #print: ((line: string) => void) | undefined;
+
+  /** `print` gets the whole story, with the logs of the programs. */
+  constructor(universe: Universe, print?: (line: string) => void) {
+    this.#universe = universe;
+    this.#print = print;
+  }
+
+  /** Tells of a change to the world, which puts the programs' timers on time again. */
+  tell(text: string): void {
+    if (this.violation !== undefined) return;
+    this.lines.push(this.#dated(text));
+    this.#print?.(this.#dated(`== ${text}`));
+    this.#universe.stir();
+  }
+
+  violate(text: string): void {
+    this.tell(`VIOLATION: ${text}`);
+    this.violation ??= text;
+  }
+
+  logOf(program: string): Logger {
+    const info: Logger['info'] = (message, fields = {}) => {
+      if (this.#print === undefined || this.violation !== undefined) return;
+      const pairs = Object.entries(fields).map(([name, value]) => `${name}=${messageOf(value)}`);
+      this.#print(this.#dated(`${program}: ${message} ${pairs.join(' ')}`));
+    };
+    const error: Logger['error'] = (message, fields) => {
+      info(message, fields);
+      this.lastError = `${program} logs "${message}": ${messageOf(fields?.error)}`;
+    };
+    const log: Logger = { ...silentLogger, info, warn: info, error, child: () => log };
+    return log;
+  }
+
+  #dated(text: string): string {
+    return `${new Date(this.#universe.date).toISOString().slice(5, 19)} ${text}`;
+  }
+}
