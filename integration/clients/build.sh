@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The clients of other languages that the tests run, built once per state of their sources into the per-user
-# cache: `build.sh go|java|rust|all`. Prints the folder. Concurrent builds wait for one another.
+# cache: `build.sh go|java|java-spiffe|py-spiffe|rust|all`. Prints the folder. Concurrent builds wait for one another.
 set -euo pipefail
 cd "$(dirname "$0")"
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/sigil/clients
@@ -8,11 +8,20 @@ mkdir -p "$cache"
 
 build_go() { (cd go && go build -trimpath -o "$1/" ./cmd/...); }
 
-build_java() {
-  mvn -q -B -ntp -f java/pom.xml org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
+build_maven() {
+  mvn -q -B -ntp -f "$2/pom.xml" org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
     -DincludeScope=runtime -DoutputDirectory="$1/lib"
-  (cd "$1/lib" && sha256sum --quiet --strict -c) <java/jars.sha256
-  javac -nowarn -Xlint:none -d "$1/classes" -cp "$1/lib/*" java/Client.java
+  (cd "$1/lib" && sha256sum --quiet --strict -c) <"$2/jars.sha256"
+  javac -nowarn -Xlint:none -d "$1/classes" -cp "$1/lib/*" "$2"/*.java
+}
+
+build_java() { build_maven "$1" java; }
+
+build_java-spiffe() { build_maven "$1" java-spiffe; }
+
+build_py-spiffe() {
+  python3 -m venv "$1"
+  "$1/bin/python" -m pip install --quiet -r py-spiffe/requirements.txt
 }
 
 build_rust() {
@@ -35,4 +44,4 @@ build() {
 
 exec 9>"$cache/lock-$1"
 flock 9
-if [ "$1" = all ]; then for language in go java rust; do bash build.sh "$language"; done; else build "$1"; fi
+if [ "$1" = all ]; then for language in go java java-spiffe py-spiffe rust; do bash build.sh "$language"; done; else build "$1"; fi

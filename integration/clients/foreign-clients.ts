@@ -47,7 +47,7 @@ export const foreignClients: readonly ForeignClient[] = [
 ];
 
 /** The folder of the programs of a language, built once per user. */
-export function built(language: 'go' | 'java' | 'rust'): string {
+export function built(language: 'go' | 'java' | 'java-spiffe' | 'py-spiffe' | 'rust'): string {
   const script = fileURLToPath(new URL('./build.sh', import.meta.url));
   const stdio: ['ignore', 'pipe', 'pipe'] = ['ignore', 'pipe', 'pipe'];
   return execFileSync('bash', [script, language], {
