@@ -193,6 +193,12 @@ export class Cache {
     return 'refused';
   }
 
+  /** Whether a tainted authority signed the SVID that an entry is served. */
+  servesTainted(entryId: string): boolean {
+    const record = this.#entries.get(entryId);
+    return record?.identity !== undefined && this.#isTainted(record, record.identity.svid);
+  }
+
   /** Serves what was held and now verifies. Call it after the new bundle was published. */
   promoteHeld(): string[] {
     const served: string[] = [];

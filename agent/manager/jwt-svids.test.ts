@@ -141,3 +141,11 @@ test('tokens of a tainted authority are forgotten', async () => {
   withKeys('k1', true);
   assert.equal(svids.size, 0);
 });
+
+test('a token that was signed by a clock that was ahead is not served from the cache', async () => {
+  const { clock, entry, svids } = createWorld();
+  clock.jump(3_600_000);
+  await svids.fetch(entry, ['x']);
+  clock.jump(-3_600_000);
+  assert.equal((await svids.fetch(entry, ['x'])).issuedAtMs, clock.now());
+});

@@ -5,6 +5,7 @@ import type { Logger } from '../../common/log/logger.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
+import { isFromTheFuture } from './rotation.ts';
 
 interface JwtSvid {
   readonly token: string;
@@ -108,7 +109,9 @@ export class JwtSvids {
   #use(key: string): JwtSvid | undefined {
     const found = this.#cached.get(key);
     this.#cached.delete(key);
-    if (found === undefined || found.expiresAtMs <= this.#options.clock.now()) return undefined;
+    const nowMs = this.#options.clock.now();
+    if (found === undefined || found.expiresAtMs <= nowMs) return undefined;
+    if (isFromTheFuture(found.issuedAtMs, nowMs)) return undefined;
     this.#cached.set(key, found);
     return found;
   }

@@ -319,7 +319,7 @@ test('an entry that changes while it is signed is signed once more at once', asy
   assert.equal(world.batches.length, 2);
 });
 
-test('an authority that is tainted while it signs gives way at once, and one that signs on is taken once', async (t) => {
+test('an authority that is tainted while it signs gives way at once, and one that signs on is asked every ten minutes', async (t) => {
   const { add, cache, clock, watch, world } = createWorld(t);
   const taint = () => {
     const own = cache.bundle;
@@ -334,8 +334,10 @@ test('an authority that is tainted while it signs gives way at once, and one tha
   watch('a');
   await clock.advance(1_000);
   assert.deepEqual(world.batches, [['a'], ['a']]);
-  await clock.advance(600_000);
+  await clock.advance(590_000);
   assert.equal(world.batches.length, 2);
+  await clock.advance(20_000);
+  assert.equal(world.batches.length, 3);
 });
 
 test('an entry for which no key can be made waits and says why, the others go on', async (t) => {

@@ -11,7 +11,7 @@ import type { X509Svid } from '../../common/spiffe/x509-svid.ts';
 import { Appointments } from './appointments.ts';
 import type { Cache } from './cache.ts';
 import { MintQueue, mintPriority } from './mint-queue.ts';
-import { honoursTarget, rotationTime } from './rotation.ts';
+import { honoursTarget, rotationTime, taintedRetryMs } from './rotation.ts';
 import { isOutdated, reasonOf, servedSvid } from './svid-standing.ts';
 
 /** A fresh key with the request that asks the server to certify it. */
@@ -119,7 +119,8 @@ export class Minter {
     // An issuer backdates: close to its own end it signs what is half over when it comes.
     const nowMs = this.#options.clock.now();
     const soonestMs = nowMs + Math.min(shortestStayMs, (svid.notAfterMs - nowMs) / 2);
-    const renewMs = Math.max(rotationTime(svid, target), soonestMs);
+    const latestMs = this.#options.cache.servesTainted(entryId) ? nowMs + taintedRetryMs : Infinity;
+    const renewMs = Math.max(Math.min(rotationTime(svid, target), latestMs), soonestMs);
     this.#appointments.add(entryId, svid, renewMs);
     this.#alarm.ring();
   }

@@ -4,10 +4,11 @@ import { trustDomainOf, type SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import { parseCertificate } from '../../common/x509/certificate.ts';
 import { createCsr } from '../../common/x509/csr.ts';
 import { generateKeyPair, pkcs8Of, type KeyType } from '../../common/x509/keys.ts';
-import { verifyX509Svid } from '../../common/x509/svid.ts';
+import { spiffeIdOfLeaf, verifyX509Svid } from '../../common/x509/svid.ts';
 import { Secret } from '../../common/secret/secret.ts';
 import type { SvidCheck } from './cache.ts';
 import type { PreparedKey } from './minting.ts';
+import { isFromTheFuture } from './rotation.ts';
 
 /** Makes a key and the request that names the SPIFFE ID (subject C=US, O=SPIRE, as SPIRE sends it). */
 export async function prepareKey(spiffeId: SpiffeId, type: KeyType): Promise<PreparedKey> {
@@ -31,7 +32,8 @@ export function readSvid(key: PreparedKey, chainDer: readonly Uint8Array[]): X50
     throw new SpiffeError('CERTIFICATE_INVALID', 'private key does not match the leaf certificate');
   }
   return {
-    id: key.spiffeId,
+    // The server signs the entry's ID as it is then, which need not be the one that was asked for.
+    id: spiffeIdOfLeaf(leaf),
     chainDer,
     privateKeyDer: key.privateKeyDer,
     notBeforeMs: leaf.notBeforeMs,
@@ -40,16 +42,13 @@ export function readSvid(key: PreparedKey, chainDer: readonly Uint8Array[]): X50
   };
 }
 
-/** Clocks of nodes are apart by less; a certificate that begins later was signed by a clock that is wrong. */
-const nearFutureMs = 300_000;
-
 /**
  * What every SVID passes before it is served: it names the entry's ID, it is valid by the clock and its
  * chain verifies against the bundle that is served with it. That the key fits, `readSvid` saw. A
  * certificate from the near future counts as valid: our clock is behind, and peers decide by theirs.
  */
 export const checkSvid: SvidCheck = (svid, id, bundle, nowMs) => {
-  if (svid.notBeforeMs > nowMs + nearFutureMs) {
+  if (isFromTheFuture(svid.notBeforeMs, nowMs)) {
     throw new SpiffeError(
       'CERTIFICATE_EXPIRED',
       `X509-SVID is valid only from ${new Date(svid.notBeforeMs).toISOString()} on; compare the clocks of this node and of the servers`,

@@ -36,6 +36,11 @@ export function honoursTarget(
   return availabilityTargetMs !== undefined && lifetimeMs - availabilityTargetMs > targetGraceMs;
 }
 
+/** Clocks are at most five minutes apart; a credential that begins later shows that one of them is wrong. */
+export function isFromTheFuture(beginsMs: number, nowMs: number): boolean {
+  return beginsMs > nowMs + 300_000;
+}
+
 function unitOf(serialNumber: string): number {
   return createHash('sha256').update(serialNumber).digest().readUIntBE(0, 6) / 2 ** 48;
 }

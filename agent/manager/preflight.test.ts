@@ -1,0 +1,12 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseSpiffeId } from '../../common/spiffe/spiffe-id.ts';
+import { createTestCa } from '../../testkit/test-ca.ts';
+import { prepareKey, readSvid } from './preflight.ts';
+
+test('an entry that is renamed while it is signed yields an X509-SVID under the name in its certificate', async () => {
+  const ca = await createTestCa({ trustDomain: 'example.org' });
+  const key = await prepareKey(parseSpiffeId('spiffe://example.org/old'), 'ec-p256');
+  const svid = readSvid(key, await ca.sign(key.csrDer, 'spiffe://example.org/new'));
+  assert.equal(svid.id, 'spiffe://example.org/new');
+});

@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseSpiffeId } from '../../common/spiffe/spiffe-id.ts';
+import type { X509Svid } from '../../common/spiffe/x509-svid.ts';
+import { nextStanding, noSvid, type SvidEvent, type SvidStanding } from './svid-standing.ts';
+
+const svid = { id: parseSpiffeId('spiffe://example.org/web') } as X509Svid;
+const events = {
+  requested: { kind: 'requested' },
+  signed: { kind: 'verified', svid, isTainted: false },
+  'signed by it': { kind: 'verified', svid, isTainted: true },
+  held: { kind: 'authority_unknown', svid },
+  refused: { kind: 'request_failed', reason: 'no' },
+  changed: { kind: 'entry_changed', spiffeId: svid.id },
+  renamed: { kind: 'entry_changed', spiffeId: parseSpiffeId('spiffe://example.org/other') },
+  'a taint': { kind: 'authority_tainted', signedServed: false },
+  expired: { kind: 'expired' },
+  'clock back': { kind: 'clock_set_back' },
+} satisfies Record<string, SvidEvent>;
+
+const rows: readonly [(keyof typeof events)[], SvidStanding['kind']][] = [
+  [['requested', 'held'], 'none'],
+  [['requested', 'held', 'signed'], 'served'],
+  [['requested', 'changed', 'held', 'signed'], 'replacing'],
+  [['requested', 'changed', 'a taint', 'signed'], 'replacing'],
+  [['requested', 'changed', 'refused', 'requested', 'signed'], 'served'],
+  [['requested', 'a taint', 'signed'], 'served'],
+  [['requested', 'a taint', 'signed by it'], 'replacing'],
+  [['a taint', 'requested', 'signed by it'], 'served'],
+  [['signed', 'requested', 'refused'], 'replacing'],
+  [['signed', 'renamed'], 'none'],
+  [['signed', 'expired', 'requested', 'refused', 'clock back'], 'served'],
+  [['signed', 'changed', 'expired', 'clock back'], 'replacing'],
+  [['signed', 'expired', 'renamed', 'clock back'], 'none'],
+  [['signed', 'expired', 'a taint', 'clock back'], 'none'],
+];
+for (const [names, kind] of rows) {
+  test(`after the events "${names.join(', ')}" an X509-SVID stands as ${kind}`, () => {
+    assert.equal(
+      names.map((name) => events[name]).reduce<SvidStanding>(nextStanding, noSvid).kind,
+      kind,
+    );
+  });
+}
