@@ -4,6 +4,7 @@ import { isAgentId, trustDomainOf, type SpiffeId } from '../../common/spiffe/spi
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import { parseCertificate } from '../../common/x509/certificate.ts';
 import { spiffeIdOfLeaf, verifyX509Svid } from '../../common/x509/svid.ts';
+import { isFromTheFuture } from '../manager/rotation.ts';
 import type { AgentKey } from './agent-keys.ts';
 
 /** The agent's own X509-SVID; its key stays with the key manager. */
@@ -66,6 +67,16 @@ export function agentSvidOf(
 /** SPIRE calls an SVID expired one second early, for the way to the server. */
 export function isExpired(svid: AgentSvid, nowMs: number): boolean {
   return nowMs + 1000 >= svid.notAfterMs;
+}
+
+/** Throws CERTIFICATE_EXPIRED when the SVID is not valid at this time. */
+export function requireCurrent(svid: AgentSvid, nowMs: number): void {
+  if (!isExpired(svid, nowMs) && !isFromTheFuture(svid.notBeforeMs, nowMs)) return;
+  const life = [svid.notBeforeMs, svid.notAfterMs].map((ms) => new Date(ms).toISOString());
+  throw new SpiffeError(
+    'CERTIFICATE_EXPIRED',
+    `the new X509-SVID is valid from ${life.join(' to ')}; compare the clocks of this node and of the servers`,
+  );
 }
 
 /** Throws when the SVID does not chain to the bundle. */

@@ -507,3 +507,31 @@ test('rebootstrap_mode always refuses to start with a stored SVID that cannot be
   world.data = { ...world.data, reattestable: true };
   assert.equal(restart('always'), 'active');
 });
+
+test('a renewed SVID from the future does not replace one that has time left', async (t) => {
+  const world = await createWorld();
+  const renewAgent = (csrDer: Uint8Array) => {
+    world.renewed++;
+    const notBeforeMs = world.clock.now() + hourMs;
+    return world.ca.sign(csrDer, agentId, { notBeforeMs, notAfterMs: notBeforeMs + hourMs });
+  };
+  start(t, world, { client: { use: () => undefined, renewAgent } });
+  await idle(world);
+  const { svidDer } = world.data;
+  await pass(world, 0.6 * hourMs);
+  assert.ok(world.renewed > 1);
+  assert.deepEqual([world.data.svidDer, world.dialled], [svidDer, 1]);
+});
+
+test('a renewed SVID that cannot be stored is used only when the stored one is about to end', async (t) => {
+  const world = await createWorld();
+  const update = () => {
+    if (world.dialled > 0) throw new SpiffeError('STORAGE_FAILED', 'no space left on device');
+  };
+  start(t, world, { storage: { data: noAgentData, update } });
+  await idle(world);
+  await pass(world, 0.6 * hourMs);
+  assert.equal(world.dialled, 1);
+  await pass(world, 0.15 * hourMs);
+  assert.equal(world.dialled, 2);
+});

@@ -10,7 +10,7 @@ import type { Attestation } from '../attestor/attest.ts';
 import { requireOwnBundle } from '../manager/believed-bundle.ts';
 import { rotationTime, taintedRetryMs } from '../manager/rotation.ts';
 import { generateNextKey, type AgentKey } from './agent-keys.ts';
-import { agentSvidOf, isExpired, isTainted, type AgentSvid } from './agent-svid.ts';
+import { agentSvidOf, isExpired, isTainted, requireCurrent, type AgentSvid } from './agent-svid.ts';
 import { isRefusal, isUnknownAuthority, withRemedy } from './denial.ts';
 import {
   credentialOf,
@@ -65,6 +65,7 @@ export interface KeeperOptions extends StoredIdentityOptions {
 const retryPolicy = { initialMs: 1_000, maxMs: 60_000 };
 /** Asking again soon after a refusal only fills the server's log. */
 const refusedPolicy = { initialMs: 30_000, maxMs: 300_000 };
+const shortestStayMs = 1_000;
 const longestSleepMs = 30_000;
 /** Of the life of an SVID: renewal begins at half of it, and has failed for a sixth of it by then. */
 const endingShare = 1 / 3;
@@ -159,7 +160,8 @@ export class AgentSvidKeeper {
       else if (this.#isRotationDue()) await this.#rotate(signal);
       this.#retry.reset();
       this.#refused.reset();
-      return this.#untilRotation();
+      // By a clock that is ahead, each new SVID is due at once.
+      return this.#untilRotation() || shortestStayMs;
     } catch (error) {
       signal.throwIfAborted();
       return this.#failed(error);
@@ -274,7 +276,9 @@ export class AgentSvidKeeper {
     requireOwnBundle(trustDomain, result.bundle);
     const svid = agentSvidOf(result.chainDer, key, trustDomain, result.reattestable);
     log.info('Node attestation was successful', describe(svid));
-    this.#accept(svid, result.bundle);
+    this.#authorityWatch.reset();
+    this.#stored.save(svid, result.bundle);
+    this.#activate(svid, result.bundle);
   }
 
   async #rotate(signal: AbortSignal): Promise<void> {
@@ -285,7 +289,7 @@ export class AgentSvidKeeper {
     } else {
       const key = await this.#nextKey();
       const chainDer = await client.renewAgent(csrOf(key), signal);
-      this.#accept(agentSvidOf(chainDer, key, trustDomain, false), this.#bundle ?? bundle);
+      this.#acceptRenewed(agentSvidOf(chainDer, key, trustDomain, false), this.#bundle ?? bundle);
     }
     if (this.#svid !== undefined) {
       log.info('Rotated the X509-SVID of the agent', describe(this.#svid));
@@ -302,19 +306,32 @@ export class AgentSvidKeeper {
     try {
       return await generateNextKey(keys, svid?.key ?? this.#stored.key);
     } catch (error) {
-      if (svid === undefined || !this.#isEnding(svid)) throw error;
+      if (svid === undefined || !this.#isEnding()) throw error;
       log.error('No new key could be made; the X509-SVID of the agent keeps its key', { error });
       return svid.key;
     }
   }
 
-  #isEnding({ notBeforeMs, notAfterMs }: AgentSvid): boolean {
-    return notAfterMs - this.#options.clock.now() < (notAfterMs - notBeforeMs) * endingShare;
+  /** Whether the present SVID is about to end, by either clock. */
+  #isEnding(): boolean {
+    const credential = credentialOf(this.#standing);
+    if (credential === undefined) return true;
+    const { clock } = this.#options;
+    const { notAfterMs, notBeforeMs } = credential.svid;
+    const leftMs = Math.min(notAfterMs - clock.now(), credential.expiresAtMs - clock.monotonic());
+    return leftMs < (notAfterMs - notBeforeMs) * endingShare;
   }
 
-  #accept(svid: AgentSvid, bundle: Bundle): void {
-    this.#authorityWatch.reset();
-    this.#stored.save(svid, bundle);
+  /**
+   * The server forgets the old SVID when the new one is first used, and this agent cannot attest again. So while the
+   * old one has time left, it gives way only to one that is valid and stored.
+   */
+  #acceptRenewed(svid: AgentSvid, bundle: Bundle): void {
+    if (this.#isEnding() || this.#isTainted()) this.#stored.save(svid, bundle);
+    else {
+      requireCurrent(svid, this.#options.clock.now());
+      this.#stored.saveOrThrow(svid, bundle);
+    }
     this.#activate(svid, bundle);
   }
 
@@ -334,6 +351,7 @@ export class AgentSvidKeeper {
     return {
       svid,
       renewAtMs: steadyMs + rotationTime(svid, availabilityTargetMs) - nowMs,
+      expiresAtMs: steadyMs + svid.notAfterMs - nowMs,
       ignoresTaintUntilMs: isTainted(svid, bundle, nowMs) ? steadyMs + taintedRetryMs : 0,
     };
   }

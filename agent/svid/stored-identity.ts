@@ -68,6 +68,12 @@ export class StoredIdentity {
     this.#save(dataOf(svid, bundle));
   }
 
+  /** Throws STORAGE_FAILED, and then nothing of it is written later. */
+  saveOrThrow(svid: AgentSvid, bundle: Bundle): void {
+    this.#options.storage.update(dataOf(svid, bundle));
+    this.#unwritten = undefined;
+  }
+
   /** Tries again what could not be written. */
   flush(): void {
     if (this.#unwritten !== undefined) this.#save({});
