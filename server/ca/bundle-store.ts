@@ -23,6 +23,11 @@ export interface Authorities {
  * Undefined when nothing is to be dropped.
  */
 export function withoutExpired(bundle: Bundle, beforeMs: number): Authorities | undefined {
+  // A clock that jumped far ahead finds every root expired, except those that it has just made.
+  const hasSuccessor = bundle.x509Authorities
+    .map(({ der }) => parseCertificate(der))
+    .some(({ notAfterMs, notBeforeMs }) => notBeforeMs <= beforeMs && notAfterMs >= beforeMs);
+  if (!hasSuccessor) return undefined;
   const x509Authorities = keepSome(
     bundle.x509Authorities,
     (authority) => parseCertificate(authority.der).notAfterMs >= beforeMs,

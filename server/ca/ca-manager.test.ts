@@ -381,3 +381,19 @@ test('two operators who prepare at the same moment get one authority after the o
   assert.notEqual(a.authorityId, b.authorityId);
   assert.equal(manager.x509.next?.authorityId, b.authorityId);
 });
+
+for (const direction of [1, -1]) {
+  test(`a clock that was days ${direction > 0 ? 'ahead' : 'behind'} and is set right brings back the CA that agents know`, async () => {
+    const setup = fresh(60 * minute);
+    const manager = await start(setup);
+    const known = manager.x509.current!.authorityId;
+    setup.clock.jump(direction * 5_000 * minute);
+    await pass(manager, setup, 10_000);
+    await pass(manager, setup, 10_000);
+    assert.notEqual(manager.x509.current!.authorityId, known);
+    setup.clock.jump(-direction * 5_000 * minute);
+    await pass(manager, setup, 10_000);
+    assert.equal(manager.x509.current!.authorityId, known);
+    assert.equal(await sign(manager, setup), known);
+  });
+}

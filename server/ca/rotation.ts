@@ -81,6 +81,7 @@ export class Rotation<T extends Authority> {
 
   /** Prepares and activates what is due. */
   async rotate(): Promise<void> {
+    await this.#returnToOld();
     await this.#leaveTheFuture();
     const now = this.#host.clock.now();
     const current = this.#current;
@@ -212,6 +213,14 @@ export class Rotation<T extends Authority> {
     if (trust === 'trusted') return;
     if (next.status !== 'old') this.#next = undefined;
     else if (trust === 'unknown' || this.#maySign(this.#current)) this.#next = neverSigning(next);
+  }
+
+  /** A wrong clock made the active authority. Agents may have missed it, and would miss a new one, but know the old one. */
+  async #returnToOld(): Promise<void> {
+    const current = this.#current;
+    if (current === undefined || !this.#maySign(this.#next)) return;
+    if (this.#isOfTheFuture(current) || this.#host.clock.now() >= current.notAfterMs)
+      await this.activate();
   }
 
   /** Replaces what was made by a clock that was ahead and has been set right since. */
