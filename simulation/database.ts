@@ -36,6 +36,10 @@ export class Database {
     bundles.change = async (...args) => this.#published(await change(...args));
   }
 
+  get untaintedRoots(): readonly Uint8Array[] {
+    return this.bundle?.x509Authorities.flatMap(({ der, tainted }) => (tainted ? [] : [der])) ?? [];
+  }
+
   /** The store as a server sees it. A dead server changes and hears nothing. */
   connect({ isAlive, isReachable, onWrite }: Access): Datastore {
     const guard = (part: object) =>

@@ -64,14 +64,13 @@ function holdingFault(
     return `is not served: ${messageOf(lastError)}`;
   const leaf = leafOf(holding.chainDer);
   const roots = database.bundle?.x509Authorities ?? [];
-  const untainted = roots.flatMap(({ der, tainted }) => (tainted ? [] : [der]));
   const holds = (name: string, ders: readonly Uint8Array[]) =>
     listOf(holding.bundles.get(name) ?? []) === listOf(ders);
   if (leaf.spiffeId !== `spiffe://${trustDomain}${grant.path}`) return `is still ${leaf.spiffeId}`;
   if (leaf.dnsNames.join() !== grant.dnsNames.join()) return 'has outdated DNS names';
   if (leaf.notAfterMs <= universe.date) return 'has an X509-SVID that has expired';
   if (leaf.notBeforeMs > universe.date) return 'has an X509-SVID from the future';
-  if (!chainsTo(holding.chainDer, untainted))
+  if (!chainsTo(holding.chainDer, database.untaintedRoots))
     return 'has an X509-SVID of a tainted or unknown authority';
   if (
     !holds(

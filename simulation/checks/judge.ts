@@ -1,5 +1,6 @@
 import { hasCode, messageOf } from '../../common/errors/spiffe-error.ts';
 import { trustDomain, type Database } from '../database.ts';
+import type { Machine } from '../machine.ts';
 import type { Operator } from '../operator.ts';
 import type { Partner } from '../partner.ts';
 import type { SimAgent } from '../sim-agent.ts';
@@ -17,6 +18,7 @@ interface Truth {
   readonly database: Database;
   readonly partner: Partner;
   readonly operator: Operator;
+  readonly servers: readonly Machine[];
 }
 
 /** The agent tolerates clocks that are five minutes apart, and its own may be off by one more. */
@@ -45,9 +47,11 @@ export class Judge implements Witness {
   token(workload: Workload, spiffeId: string, token: string): void {
     const claims = readToken(token);
     this.tokens.set(workload, token);
+    // The agent hands on a token that was just signed: it cannot tell whose clock is wrong.
+    const isDated = this.#truth.servers.every(({ knowsTheDate }) => knowsTheDate);
     const fault =
       this.#nameFault(workload, claims.spiffeId, spiffeId) ??
-      this.#dateFault(workload.node, claims, 0);
+      (isDated ? this.#dateFault(workload.node, claims, 0) : undefined);
     if (fault !== undefined) this.#truth.story.violate(`${workload.name} got a token ${fault}`);
   }
 
@@ -63,12 +67,23 @@ export class Judge implements Witness {
   watchDisk(agent: SimAgent): void {
     if (agent.isReattestable) return;
     agent.disk.aroundChange = (change) => {
-      const before = this.#storedFault(agent);
+      const wasWorthKeeping = this.#storedFault(agent) === undefined && !this.#isEnding(agent);
       change();
       const after = this.#storedFault(agent);
-      if (before !== undefined || after === undefined) return;
+      if (!wasWorthKeeping || after === undefined) return;
       this.#truth.story.violate(`${agent.name} gave up its stored credential for one ${after}`);
     };
+  }
+
+  /** Any successor is better than a credential that is tainted, or in the last third of its life. */
+  #isEnding({ disk, offsetMs }: SimAgent): boolean {
+    const { database, universe } = this.#truth;
+    const { notAfterMs, notBeforeMs } = leafOf(disk.data.svidDer);
+    const leftMs = notAfterMs - universe.date - Math.max(offsetMs, 0);
+    return (
+      leftMs < (notAfterMs - notBeforeMs) / 3 ||
+      !chainsTo(disk.data.svidDer, database.untaintedRoots)
+    );
   }
 
   #storedFault(agent: SimAgent): string | undefined {

@@ -1,5 +1,6 @@
 import { certificatesFromPem } from '../../common/x509/pem.ts';
 import type { SimAgent } from '../sim-agent.ts';
+import { minuteMs, recoveryMs } from '../time.ts';
 import type { World } from '../world.ts';
 import { chainsTo, leafOf } from './honest-peer.ts';
 
@@ -10,7 +11,8 @@ import { chainsTo, leafOf } from './honest-peer.ts';
 export function whyStranded({ servers, universe }: World, agent: SimAgent): string | undefined {
   if (agent.isReattestable) return undefined;
   const { bundleDer, svidDer } = agent.disk.data;
-  if (leafOf(svidDer).notAfterMs <= universe.date) return 'its X509-SVID expired';
+  const lastChanceMs = universe.date - recoveryMs + 5 * minuteMs;
+  if (leafOf(svidDer).notAfterMs <= lastChanceMs) return 'its X509-SVID expired';
   const chains = servers.flatMap(({ port }) =>
     port ? [certificatesFromPem(port.credentials().chainPem)] : [],
   );
