@@ -13,6 +13,7 @@ import type { HostLinks } from './catalog/host-services.ts';
 import { createPluginRuntime } from './catalog/start-runtime.ts';
 import type { ServerConfig } from './config.ts';
 import type { openEndpoints } from './endpoints/endpoints.ts';
+import type { BundleClient } from './federation/bundle-client.ts';
 
 /** What the process gives to a server. */
 export interface ServerHost {
@@ -27,6 +28,8 @@ export interface ServerHost {
   readonly ending?: AbortSignal;
   /** Replaces the admin socket and the port in a simulation. */
   readonly openEndpoints?: typeof openEndpoints;
+  /** Replaces the requests to the bundle endpoints of partners in a simulation. */
+  readonly bundleClient?: Pick<BundleClient, 'fetch'>;
 }
 
 /** The surroundings that all rooms share. A room that needs another room takes it as an argument. */

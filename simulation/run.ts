@@ -62,6 +62,8 @@ export async function simulate({
     await live(world, hourMs + world.random(48 * hourMs), []);
   }
   for (const machine of world.machines) machine.kill();
+  // What the dying programs still do must not draw random numbers of the next run.
+  await universe.pass(0);
   await world.database.store.close();
   const { lines, violation } = story;
   return {

@@ -10,6 +10,7 @@ import { folder, putFile } from './files.ts';
 import type { ApiServer } from './kubernetes.ts';
 import { Machine, type Life } from './machine.ts';
 import type { Network, Port } from './network.ts';
+import type { Partner } from './partner.ts';
 import type { Universe } from './universe.ts';
 import type { Upstream } from './upstream.ts';
 
@@ -42,6 +43,7 @@ interface Surroundings {
   readonly network: Network;
   readonly database: Database;
   readonly apiServer: ApiServer;
+  readonly partner: Partner;
   readonly upstream: Upstream | undefined;
 }
 
@@ -60,7 +62,7 @@ export class SimServer extends Machine {
   }
 
   protected async boot({ clock, isAlive, log }: Life): Promise<void> {
-    const { apiServer, database, network, upstream } = this.#around;
+    const { apiServer, database, network, partner, upstream } = this.#around;
     const access = {
       isAlive,
       isReachable: () => this.reachesDatabase,
@@ -81,6 +83,7 @@ export class SimServer extends Machine {
       metrics: noMetrics,
       version: 'simulated',
       env: {},
+      bundleClient: partner,
       openEndpoints: (options) => {
         if (!isAlive()) return new Promise(() => undefined);
         const { credentials, interceptors, verifyClient } = options;

@@ -9,14 +9,6 @@ import { dayMs } from './time.ts';
 
 const fixedSeeds = [1, 2];
 
-for (const seed of [...fixedSeeds, seedOfSource()]) {
-  test(`in a month of the world of seed ${seed} no identity is lost, and none is another's`, async () => {
-    const { story, violation } = await simulate({ seed, lengthMs: 30 * dayMs });
-    const hint = `npm run simulate -- --seed ${seed} --log`;
-    assert.equal(violation, undefined, [...story, hint].join('\n'));
-  });
-}
-
 test('the same seed gives the same events and the same log', async () => {
   const run = async () => {
     const lines: string[] = [];
@@ -28,6 +20,14 @@ test('the same seed gives the same events and the same log', async () => {
   assert.ok(first.lines.length > 100);
   assert.deepEqual(await run(), first);
 });
+
+for (const seed of [...fixedSeeds, seedOfSource()]) {
+  test(`in a month of the world of seed ${seed} no identity is lost, and none is another's`, async () => {
+    const { story, violation } = await simulate({ seed, lengthMs: 30 * dayMs });
+    const hint = `npm run simulate -- --seed ${seed} --log`;
+    assert.equal(violation, undefined, [...story, hint].join('\n'));
+  });
+}
 
 /** Each change of the code gets a new world, and one tree always gets the same. */
 function seedOfSource(): number {

@@ -1,4 +1,3 @@
-import { BundleClient } from '../server/federation/bundle-client.ts';
 import { seededRandom } from '../testkit/random.ts';
 import { Judge } from './checks/judge.ts';
 import { Database } from './database.ts';
@@ -49,7 +48,6 @@ export class World {
       ),
     );
     for (const machine of this.machines) machine.log = this.story.logOf(machine.name);
-    BundleClient.prototype.fetch = () => this.partner.fetch();
   }
 
   get machines(): readonly (SimServer | SimAgent)[] {

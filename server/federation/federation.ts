@@ -24,6 +24,8 @@ interface RefresherOptions {
   readonly store: {
     readonly bundles: { set(bundle: Bundle, nowMs: number): Promise<void> };
   };
+  /** Fetches over HTTPS by default. */
+  readonly client?: Pick<BundleClient, 'fetch'> | undefined;
   readonly follower: { catchUp(): Promise<void> };
   /** Called after a bundle or a relationship changed in memory. */
   readonly federationListeners: Set<() => void>;
@@ -47,7 +49,7 @@ export function createRefresher(options: RefresherOptions): BundleRefresher {
     configured: config.federatesWith,
     stored: relationships,
     bundles,
-    client: new BundleClient({ bundles, clock, onIgnored }),
+    client: options.client ?? new BundleClient({ bundles, clock, onIgnored }),
     store: store.bundles,
     follower,
     clock,

@@ -19,7 +19,13 @@ export function startFederation(
   const { audit, clock, lifecycle, log } = context;
   const { dataDir, federation: config, trustDomain } = context.config;
   const { bundles, follower, reads, store } = memory;
-  const refresher = createRefresher({ ...memory, config, clock, log });
+  const refresher = createRefresher({
+    ...memory,
+    config,
+    client: context.bundleClient,
+    clock,
+    log,
+  });
   return {
     findFetch: (partner) => refresher.findFetch(partner),
     methods: trustDomainApi({
