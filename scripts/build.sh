@@ -22,7 +22,8 @@ staging=$(mktemp -d "$PWD/node_modules/.cache/build.XXXXXX")
 trap 'rm -rf "$staging"' EXIT
 chmod 755 "$staging"
 
-tsc -p tsconfig.build.json --outDir "$staging"
+# Types are checked by `npm run check`; here that would slow down every install and image.
+tsc --noCheck -p tsconfig.build.json --outDir "$staging"
 
 # Generated code is JavaScript already; a component's other files (schemas, samples) keep their place.
 if [ -d proto/gen ]; then
