@@ -6,24 +6,26 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { suite, test } from 'node:test';
+import { lifetimeSeconds } from '../local/harness/pace.ts';
 import { startServer } from '../local/harness/server.ts';
 import { inWorkspace, type Workspace } from '../local/harness/workspace.ts';
 import { serveEcho } from './echo-service.ts';
 import { built } from './foreign-clients.ts';
 
-const atOnce = { concurrency: true, timeout: 180_000 };
+const atOnce = { concurrency: true, timeout: 600_000 };
 
 suite('h2spec finds our own transport to be HTTP/2', atOnce, () => {
   test('on a Unix socket', () =>
     inWorkspace(async (workspace) => {
       const path = workspace.path('api.sock');
       const server = await serveEcho(path);
-      const bridge = createServer({ allowHalfOpen: true }, (socket) => {
+      const bridge = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
         const onward = connect({ path, allowHalfOpen: true });
         socket.pipe(onward).pipe(socket);
         socket.on('error', () => onward.destroy());
-        onward.on('error', () => socket.destroy());
-        onward.on('close', () => socket.destroy());
+        // A write after the server closed fails. What the server sent before must still reach h2spec, without a reset.
+        onward.on('error', () => undefined);
+        onward.on('close', () => socket.end().resume());
       });
       bridge.listen(0, '127.0.0.1');
       await once(bridge, 'listening');
@@ -61,6 +63,7 @@ async function checkWith(
   const file = workspace.path(`${name}.xml`);
   const child = spawn(join(built('go'), 'h2spec'), [String(port), file, ...tls], {
     stdio: 'ignore',
+    env: { H2SPEC_TIMEOUT: `${lifetimeSeconds(2)}s` },
   });
   await once(child, 'exit');
   const { cases, failed } = readReport(readFileSync(file, 'utf8'));

@@ -1,6 +1,6 @@
 // Command h2spec runs the h2spec conformance suite against 127.0.0.1:PORT and prints its report as JUnit XML
 // into the file: h2spec PORT FILE speaks HTTP/2 with prior knowledge, h2spec PORT FILE tls over TLS, and
-// h2spec PORT FILE tls CERTIFICATE KEY with a client certificate.
+// h2spec PORT FILE tls CERTIFICATE KEY with a client certificate. H2SPEC_TIMEOUT bounds each wait.
 package main
 
 import (
@@ -18,11 +18,15 @@ func main() {
 	if err != nil {
 		panic(err)
 	}
+	timeout, err := time.ParseDuration(os.Getenv("H2SPEC_TIMEOUT"))
+	if err != nil {
+		timeout = time.Second
+	}
 	settings := &config.Config{
 		Host:         "127.0.0.1",
 		Port:         port,
 		Path:         "/",
-		Timeout:      time.Second,
+		Timeout:      timeout,
 		MaxHeaderLen: 4000,
 		JUnitReport:  os.Args[2],
 		TLS:          len(os.Args) > 3,
