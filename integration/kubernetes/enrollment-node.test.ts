@@ -197,7 +197,16 @@ suite('enrollment profiles on a real node', { skip: reasonToSkip(), timeout: 1_2
       command: ['/spire/spire-agent'],
       volumeMounts: [{ name: 'spire', mountPath: '/spire', readOnly: true }],
     };
-    const volumes = [{ name: 'spire', hostPath: { path: folder } }];
+    // SPIRE refuses the one key of the file that is ours.
+    const config = readFileSync(here('../../manifests/base/agent.conf'), 'utf8').replace(
+      /kubelet_certificate_path.*/,
+      '',
+    );
+    await job('create', 'configmap', 'spire-agent', `--from-literal=agent.conf=${config}`);
+    const volumes = [
+      { name: 'spire', hostPath: { path: folder } },
+      { name: 'config', configMap: { name: 'spire-agent' } },
+    ];
     await enrolledAfter(() => patch(inTemplate({ containers: [container], volumes })));
     assert.match(await sigil.server('agent', 'list'), /Agent version +: 1\.\d+\.\d+/);
   });
