@@ -13,7 +13,7 @@ const expression = z
   })
   .refine(({ operator, values }) => operator.endsWith('In') === values.length > 0, {
     path: ['values'],
-    message: 'must be set for In and NotIn, and empty for Exists and DoesNotExist',
+    error: 'must be set for In and NotIn, and empty for Exists and DoesNotExist',
   });
 
 /** Kubernetes' LabelSelector. An empty one selects everything. */

@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { Agent } from 'node:https';
 import { test, type TestContext } from 'node:test';
-import { FakeClock } from '../../testkit/fake-clock.ts';
+import { FakeClock, until } from '../../testkit/fake-clock.ts';
 import { FakeCluster } from '../../testkit/fake-cluster.ts';
-import { KubeApiError } from './kube-client.ts';
+import { FakeKubeApi } from '../../testkit/kube-api-server.ts';
+import { createKubePki } from '../../testkit/kube-pki.ts';
+import { SpiffeError } from '../errors/spiffe-error.ts';
+import { Secret } from '../secret/secret.ts';
+import { KubeApiError, KubeClient } from './kube-client.ts';
 import { ListWatch } from './list-watch.ts';
 
 const path = '/api/v1/nodes';
@@ -101,4 +106,39 @@ test('an optional collection is empty until it is served, but does not vanish', 
   watch.reconnect();
   await clock.advance(6_000);
   assert.deepEqual([seen.size, watch.isComplete], [1, false]);
+});
+
+test('pages that are too large for the client get smaller', async (t) => {
+  const { cluster, clock, seen, start } = setUp(t, 100);
+  cluster.intercept = ({ searchParams }) =>
+    Number(searchParams.get('limit')) > 20 &&
+    Promise.reject(new SpiffeError('RESOURCE_EXHAUSTED', 'too large'));
+  await start();
+  await clock.advance(2_000);
+  assert.equal(seen.size, 100);
+});
+
+test('a connection that breaks under a watch makes the view incomplete at once', async (t) => {
+  const pki = await createKubePki();
+  const api = await FakeKubeApi.start(await pki.issue(['127.0.0.1']));
+  const [clock, ending] = [new FakeClock(), new AbortController()];
+  t.after(() => ending.abort());
+  const access = async () => ({
+    server: new URL(`https://127.0.0.1:${api.port}`),
+    agent: new Agent({ ca: pki.caPem }),
+    trust: pki,
+    headers: new Secret({}),
+  });
+  const ignore = () => undefined;
+  const watch = new ListWatch({
+    client: new KubeClient({ access, clock }),
+    clock,
+    path: '/api/v1/pods',
+    onObject: ignore,
+    onState: ignore,
+  });
+  void watch.run(ending.signal);
+  await until(() => watch.isComplete).finally(() => api.stop());
+  await until(() => !watch.isComplete);
+  assert.notEqual(watch.failure, undefined);
 });

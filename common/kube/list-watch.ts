@@ -1,5 +1,6 @@
 import { Backoff } from '../clock/backoff.ts';
 import type { Clock } from '../clock/clock.ts';
+import { hasCode } from '../errors/spiffe-error.ts';
 import { isJsonObject } from '../text/json-object.ts';
 import { KubeApiError, type KubeClient } from './kube-client.ts';
 import { isKubeObject, keyOfObject, type KubeObject } from './kube-object.ts';
@@ -28,6 +29,7 @@ export class ListWatch {
   readonly #keys = new Set<string>();
   #attempt = new AbortController();
   #version: string | undefined;
+  #pageSize = 250;
   #isComplete = false;
   #failure: unknown;
 
@@ -81,7 +83,7 @@ export class ListWatch {
     const { client, path } = this.#options;
     const gone = new Set(this.#keys);
     for (let next = ''; ;) {
-      const query = `limit=${pageSize}${next && `&continue=${encodeURIComponent(next)}`}`;
+      const query = `limit=${this.#pageSize}${next && `&continue=${encodeURIComponent(next)}`}`;
       const page = parsePage(await client.get(`${path}?${query}`, signal, this.#accept('List')));
       signal.throwIfAborted();
       for (const object of page.items) {
@@ -145,10 +147,13 @@ export class ListWatch {
 
   #failed(error: unknown): void {
     const status = error instanceof KubeApiError ? error.status : undefined;
+    // A few hundred very large objects must not make the collection unreadable.
+    if (hasCode(error, 'RESOURCE_EXHAUSTED')) this.#pageSize = Math.ceil(this.#pageSize / 4);
+    const hasWatchExpired = status === 410 && this.#version !== undefined;
     // 504 answers a version from the future, as after a restore of etcd.
     if (status === 404 || status === 410 || status === 504) this.#version = undefined;
     const isAbsent = status === 404 && this.#options.optional === true && this.#keys.size === 0;
-    this.#setState(isAbsent, isAbsent || status === 410 ? undefined : error);
+    this.#setState(isAbsent, isAbsent || hasWatchExpired ? undefined : error);
   }
 
   #setState(isComplete: boolean, failure: unknown): void {
@@ -178,7 +183,6 @@ function parsePage(answer: unknown) {
 }
 
 const restart = new Error('the consumer ended the attempt');
-const pageSize = 250;
 const watchSeconds = 60;
 const openWithinMs = 8_000;
 const longestPauseMs = 5_000;
