@@ -7,6 +7,7 @@ import { temporaryFolder } from '../../testkit/temporary-folder.ts';
 import type { Datastore } from './datastore.ts';
 import { schemaVersion as postgresVersion, steps as postgresSteps } from './postgres/migrations.ts';
 import { Connection } from './sqlite/connection.ts';
+import { copyDatabase, forgetTokens, inspectDatabase, noteRestore } from './sqlite/copy.ts';
 import { schemaVersion, steps } from './sqlite/migrations.ts';
 import { openSqliteDatastore } from './sqlite/sqlite-datastore.ts';
 
@@ -33,6 +34,15 @@ test('SQLite: a profile of before API servers were kept stays bound, to none, an
   connection.script(oldProfile);
   connection.close();
   await assertProfileKept(t, open(path));
+});
+
+test('SQLite: a backup of schema 5 passes the steps of a restore and is taken over', async (t) => {
+  const path = join(temporaryFolder(), 'backup.sqlite3');
+  copyDatabase(oldSqlite(5), path);
+  assert.equal(inspectDatabase(path).schemaVersion, 5);
+  forgetTokens(path);
+  noteRestore(path, 1);
+  await assertTakenOver(t, open(path));
 });
 
 test('SQLite: with disable_migration an old schema is refused and left as it is', async (t) => {
