@@ -86,10 +86,11 @@ test('the entry of a deleted account stays until its last pod is gone', async (t
   assert.equal(await entryAt(web), undefined);
 });
 
-test('the ID of the entry sorts after every ID that a person can choose', async (t) => {
+test('the IDs of the entry and of the aliases sort after every ID that a person can choose', async (t) => {
   const { start, entryAt } = shopWorld(t);
   await start();
-  assert.ok((await entryAt(web))!.id > 'z'.repeat(255));
+  for (const path of [web, '/spire/nodes/prod/n1'])
+    assert.ok((await entryAt(path))!.id > 'z'.repeat(255));
 });
 
 test('two clusters that share identities each keep their own entries and nodes', async (t) => {

@@ -8,6 +8,7 @@ import {
 } from '../../common/spiffe/registration-entry.ts';
 import type { Counter } from '../../common/telemetry/metrics.ts';
 import type { Datastore, EntryUpdate } from '../datastore/datastore.ts';
+import { resourceKinds } from './kinds.ts';
 import type { Lease } from './lease.ts';
 import type { WantedEntry } from './model/wish.ts';
 import type { EntryStep } from './plan/entry-plan.ts';
@@ -99,10 +100,8 @@ export class Writer {
   }
 
   #newId({ origin }: WantedEntry): string {
-    return (
-      (origin.nodes === undefined ? this.#options.settings.entryIdPrefix : automaticIdPrefix) +
-      randomUUID()
-    );
+    const isOfResource = resourceKinds.some((kind) => origin.source.startsWith(`${kind}/`));
+    return (isOfResource ? this.#options.settings.entryIdPrefix : automaticIdPrefix) + randomUUID();
   }
 
   #record({ action, entry, reason }: EntryStep): void {

@@ -4,7 +4,7 @@ import type { MayRemove } from './situation.ts';
  * Something is removed after it has been unwanted for this long, in a view that was complete all the
  * while. Agents get its successor meanwhile (spire-agent polls every 5 s), and a lagging watch catches up.
  */
-export const removalDelayMs = 10_000;
+const removalDelayMs = 10_000;
 
 /** Remembers since when things are unwanted, and when to plan their keys again. */
 export class Removals {

@@ -1,5 +1,5 @@
 /** A field of a Go struct: its name in JSON, and its type in Go's notation. */
-export interface GoField {
+interface GoField {
   readonly json: string;
   readonly type: string;
 }
