@@ -63,7 +63,7 @@ async function checkWith(
   const file = workspace.path(`${name}.xml`);
   const child = spawn(join(built('go'), 'h2spec'), [String(port), file, ...tls], {
     stdio: 'ignore',
-    env: { H2SPEC_TIMEOUT: `${lifetimeSeconds(2)}s` },
+    env: { H2SPEC_TIMEOUT: `${lifetimeSeconds(1)}s` },
   });
   await once(child, 'exit');
   const { cases, failed } = readReport(readFileSync(file, 'utf8'));
