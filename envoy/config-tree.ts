@@ -10,6 +10,7 @@ import {
   type Node,
 } from 'yaml';
 import { SpiffeError } from '../common/errors/spiffe-error.ts';
+import { pasteHint } from '../common/text/paste-hint.ts';
 
 /** Bigger than any config dump seen; a text beyond it is refused, not read. */
 const largestTextBytes = 64 * 1024 * 1024;
@@ -90,7 +91,9 @@ export function parseConfigTree(text: string): ConfigNode {
   const fault = document.errors[0];
   if (fault !== undefined) {
     const line = lines.linePos(fault.pos[0]).line;
-    throw new SpiffeError('CONFIG_INVALID', `line ${line}: ${fault.message}`, { cause: fault });
+    throw new SpiffeError('CONFIG_INVALID', `line ${line}: ${fault.message}${pasteHint(text)}`, {
+      cause: fault,
+    });
   }
   const root = new Tree(document, lines).wrap(document.contents, 1);
   if (!root.isMap()) {

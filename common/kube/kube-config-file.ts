@@ -1,5 +1,6 @@
 import type { Document } from 'yaml';
 import { isJsonObject } from '../text/json-object.ts';
+import { pasteHint } from '../text/paste-hint.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -51,7 +52,8 @@ function parseYaml(text: string, yaml: YamlReader): Fields {
   const [error] = document.errors;
   if (error !== undefined) {
     const [at] = error.linePos ?? [];
-    throw new Error(`no YAML${at === undefined ? '' : `: see line ${at.line}, column ${at.col}`}`);
+    const place = at === undefined ? '' : `: see line ${at.line}, column ${at.col}`;
+    throw new Error(`no YAML${place}${pasteHint(text)}`);
   }
   const config = toFields(document);
   if (config === undefined) throw new Error('no kubeconfig: it has no fields');

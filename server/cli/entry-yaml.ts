@@ -6,6 +6,7 @@ import {
   type Position,
 } from '../../common/config/config-error.ts';
 import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { pasteHint } from '../../common/text/paste-hint.ts';
 import { entriesFromJson, type FileEntry } from './entry-file.ts';
 
 /**
@@ -24,7 +25,11 @@ export async function entriesFromYaml(text: string, source: string): Promise<Fil
   const entries = documents.flatMap((document) => {
     const [fault] = document.errors;
     if (fault !== undefined) {
-      throw new SpiffeError('INVALID_ARGUMENT', `${source}: ${messageOf(fault)}`, { cause: fault });
+      throw new SpiffeError(
+        'INVALID_ARGUMENT',
+        `${source}${pasteHint(text)}: ${messageOf(fault)}`,
+        { cause: fault },
+      );
     }
     // The name 1.10 would be 1.1 as a number.
     visit(document, {
