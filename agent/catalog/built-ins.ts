@@ -1,3 +1,4 @@
+import { explainAbsence } from '../../common/catalog/absence.ts';
 import type { BuiltIn, RuntimeHost } from '../../common/catalog/prepare-plugins.ts';
 import type { NodeAttestor } from '../attestor/node-attestor.ts';
 import type { WorkloadAttestor } from '../callers/workload-attestation.ts';
@@ -7,6 +8,7 @@ import type { Secret } from '../../common/secret/secret.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import type { Metrics } from '../../common/telemetry/metrics.ts';
 import type { AgentKeys } from '../svid/agent-keys.ts';
+import { absentPlugins } from './absent-plugins.ts';
 
 /** What the agent offers to its plugins; each takes what it declares. */
 export interface AgentPluginHost extends RuntimeHost {
@@ -27,8 +29,17 @@ export interface AgentPluginHost extends RuntimeHost {
 
 /** Undefined for what SPIRE has beyond these; it is refused by name. */
 export function findBuiltIn(type: string, name: string): BuiltIn<AgentPluginHost> | undefined {
+  return builtInsOf(type).get(name);
+}
+
+/** Why a plugin is not built in, and what to use instead. */
+export function reasonFor(type: string, name: string): string {
+  return explainAbsence(absentPlugins, { type, name }, [...builtInsOf(type).keys()]);
+}
+
+function builtInsOf(type: string): ReadonlyMap<string, BuiltIn<AgentPluginHost>> {
   const ofType = Object.hasOwn(builtIns, type) ? builtIns[type as keyof BuiltIns] : {};
-  return new Map(Object.entries<BuiltIn<AgentPluginHost>>(ofType)).get(name);
+  return new Map(Object.entries<BuiltIn<AgentPluginHost>>(ofType));
 }
 
 interface BuiltIns {

@@ -13,7 +13,7 @@ import type { WorkloadAttestor } from '../callers/workload-attestation.ts';
 import type { PluginRuntime } from '../../common/catalog/plugin-runtime.ts';
 import type { AgentKeys } from '../svid/agent-keys.ts';
 import type { SvidStore } from '../svidstore/svid-store.ts';
-import { findBuiltIn, type AgentPluginHost } from './built-ins.ts';
+import { findBuiltIn, reasonFor, type AgentPluginHost } from './built-ins.ts';
 import { findExternal } from './external/kinds.ts';
 import { findSwap } from './swaps.ts';
 
@@ -91,4 +91,4 @@ const counts = {
   SVIDStore: [0, Infinity],
 } as const;
 
-const catalog = { counts, findBuiltIn, findExternal, findSwap };
+const catalog = { counts, findBuiltIn, findExternal, findSwap, reasonFor };

@@ -1,4 +1,6 @@
+import { explainAbsence } from '../../common/catalog/absence.ts';
 import type { BuiltIn } from '../../common/catalog/prepare-plugins.ts';
+import { absentPlugins } from './absent-plugins.ts';
 
 /** SPIRE admits join tokens whether or not they are configured. */
 export const joinTokenBuiltIn: BuiltIn<never> = async () =>
@@ -9,19 +11,13 @@ export function findBuiltIn(type: string, name: string): BuiltIn<never> | undefi
   return builtIns.get(`${type} ${name}`);
 }
 
-/** Why one of SPIRE's plugins is not built in. */
-export function reasonFor(type: string, name: string): string | undefined {
-  return reasons.get(`${type} ${name}`);
+/** Why a plugin is not built in, and what to use instead. */
+export function reasonFor(type: string, name: string): string {
+  const names = [...builtIns.keys()]
+    .filter((key) => key.startsWith(`${type} `))
+    .map((key) => key.slice(type.length + 1));
+  return explainAbsence(absentPlugins, { type, name }, names);
 }
-
-const otherUpstreams =
-  'the built-in upstream authorities are disk, spire and vault; keep the CA in one of them, or nest below a spire-server that has the plugin';
-const reasons: ReadonlyMap<string, string> = new Map(
-  ['aws_pca', 'awssecret', 'cert-manager', 'ejbca', 'gcp_cas'].map((name) => [
-    `UpstreamAuthority ${name}`,
-    otherUpstreams,
-  ]),
-);
 
 const builtIns: ReadonlyMap<string, BuiltIn<never>> = new Map<string, BuiltIn<never>>([
   ['DataStore sql', async () => (await import('../plugins/DataStore/sql/sql.ts')).sql],

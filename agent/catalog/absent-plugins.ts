@@ -1,0 +1,25 @@
+import { cloudNodeAttestors, type Absence } from '../../common/catalog/absence.ts';
+
+/** What spire-agent 1.15 has built in and we do not. */
+export const absentPlugins: readonly Absence[] = [
+  cloudNodeAttestors,
+  {
+    type: 'WorkloadAttestor',
+    names: ['windows'],
+    why: 'the agent does not run on Windows',
+    instead: 'use unix here, and spire-agent on Windows nodes, which works with a Sigil server',
+  },
+  {
+    type: 'WorkloadAttestor',
+    names: ['slurm'],
+    why: 'Sigil does not look up Slurm jobs',
+    instead: 'use unix to select the user of a job, or an external plugin (plugin_cmd)',
+  },
+  {
+    type: 'SVIDStore',
+    names: ['aws_secretsmanager', 'gcp_secretmanager'],
+    why: 'Sigil has no client for the secret stores of clouds',
+    instead:
+      'use an external plugin (plugin_cmd), or a spire-agent for the entries with store_svid',
+  },
+];

@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { preparePlugins as agent } from '../../../agent/catalog/catalog.ts';
+import { FaultReport } from '../../../common/config/config-error.ts';
+import { readConfig } from '../../../common/config/load-config.ts';
+import { decodePlugins } from '../../../common/config/plugins.ts';
+import { preparePlugins as server } from '../../../server/catalog/catalog.ts';
+
+async function prepare(program: 'agent' | 'server', type: string, name: string): Promise<void> {
+  const report = new FaultReport('test.conf');
+  const blocks = decodePlugins(readConfig(`plugins { ${type} "${name}" {} }`, {}), report);
+  await { agent, server }[program](blocks, report);
+  report.end();
+}
+
+for (const [program, type, names] of [
+  ['agent', 'NodeAttestor', 'aws_iid azure_imds azure_msi gcp_iit'],
+  ['agent', 'WorkloadAttestor', 'slurm windows'],
+  ['agent', 'SVIDStore', 'aws_secretsmanager gcp_secretmanager'],
+  ['server', 'NodeAttestor', 'aws_iid azure_imds azure_msi gcp_iit'],
+  ['server', 'KeyManager', 'aws_kms azure_key_vault gcp_kms hashicorp_vault'],
+  ['server', 'UpstreamAuthority', 'aws_pca awssecret cert-manager ejbca gcp_cas'],
+  ['server', 'BundlePublisher', 'aws_rolesanywhere_trustanchor aws_s3 azure_blob gcp_cloudstorage'],
+  ['server', 'Notifier', 'gcs_bundle'],
+] as const) {
+  test(`the ${program} says why it lacks each ${type} of SPIRE, and what to use`, async () => {
+    for (const name of names.split(' ')) {
+      await assert.rejects(
+        prepare(program, type, name),
+        /for type "\w+": (Sigil|the agent) .+: .*use /,
+      );
+    }
+  });
+}
+
+test('a misspelt name is answered with the names that there are', async () => {
+  await assert.rejects(prepare('agent', 'KeyManager', 'disc'), /use one of disk, memory/);
+  await assert.rejects(prepare('server', 'DataStore', 'sqlite'), /use one of sql/);
+  await assert.rejects(prepare('agent', 'SVIDStore', 'mine'), /set plugin_cmd/);
+});
