@@ -1,0 +1,15 @@
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { projectRoot } from '../harness/project.ts';
+
+/** Installs the programs that the tests of attestors run, unless they are there. */
+export function installTools(): void {
+  execFileSync('bash', [join(projectRoot, 'scripts/setup-attestor-tools.sh')], {
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
+}
+
+/** Runs a program to its end in a folder. Throws with what it printed. */
+export function runIn(folder: string, program: string, ...args: readonly string[]): void {
+  execFileSync(program, args, { cwd: folder, stdio: 'pipe' });
+}

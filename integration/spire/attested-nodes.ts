@@ -1,0 +1,47 @@
+import { startAgent } from '../local/harness/agent.ts';
+import type { Programs } from '../local/harness/programs.ts';
+import { startServer } from '../local/harness/server.ts';
+import type { Workspace } from '../local/harness/workspace.ts';
+
+interface ListedAgent {
+  readonly id: { readonly path: string };
+  readonly can_reattest: boolean;
+  readonly selectors: readonly { readonly type: string; readonly value: string }[];
+}
+
+/** Attests one agent for each `plugin_data` in turn. `nodes` is what the server then knows, by agent path. */
+export async function attestNodes(
+  workspace: Workspace,
+  programs: Programs,
+  plugin: string,
+  data: { readonly server: object; readonly agents: readonly object[] },
+) {
+  const server = await startServer(workspace, {
+    programs,
+    nodeAttestors: [blockOf(plugin, data.server)],
+  });
+  const agents = [];
+  for (const [at, agentData] of data.agents.entries()) {
+    agents.push(
+      await startAgent(workspace, server, {
+        programs,
+        name: `agent-${at}`,
+        discoverPath: false,
+        nodeAttestor: blockOf(plugin, agentData),
+      }),
+    );
+  }
+  const listed = (await server.json('agent', 'list')) as { agents: ListedAgent[] };
+  const nodes = Object.fromEntries(
+    listed.agents.map(({ id, can_reattest: canReattest, selectors }) => [
+      id.path,
+      { canReattest, selectors: selectors.map(({ type, value }) => `${type}:${value}`).sort() },
+    ]),
+  );
+  return { agents, nodes };
+}
+
+function blockOf(plugin: string, data: object): string {
+  const lines = Object.entries(data).map(([key, value]) => `${key} = ${JSON.stringify(value)}\n`);
+  return `"${plugin}" { plugin_data {\n${lines.join('')}} }`;
+}
