@@ -32,6 +32,10 @@ const builtIns: ReadonlyMap<string, BuiltIn<never>> = new Map<string, BuiltIn<ne
     async () => (await import('../plugins/NodeAttestor/k8s_psat/k8s-psat.ts')).k8sPsat,
   ],
   [
+    'NodeAttestor sshpop',
+    async () => (await import('../plugins/NodeAttestor/sshpop/sshpop.ts')).sshPop,
+  ],
+  [
     'NodeAttestor x509pop',
     async () => (await import('../plugins/NodeAttestor/x509pop/x509pop.ts')).x509Pop,
   ],

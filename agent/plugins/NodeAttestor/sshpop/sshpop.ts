@@ -1,0 +1,81 @@
+import { createPublicKey, randomBytes } from 'node:crypto';
+import { z } from 'zod';
+import { definePlugin } from '../../../../common/catalog/plugin.ts';
+import { SpiffeError } from '../../../../common/errors/spiffe-error.ts';
+import { readSavedFile } from '../../../../common/files/saved-file.ts';
+import {
+  combineNonces,
+  nonceBytes,
+  sshAnswer,
+  sshChallenge,
+  sshPayload,
+} from '../../../../common/node-attestation/sshpop.ts';
+import { createAgentStep } from '../../../../common/node-attestation/step.ts';
+import { Secret } from '../../../../common/secret/secret.ts';
+import { parseSshCertificate } from '../../../../common/ssh/certificate.ts';
+import { parseSshPrivateKey } from '../../../../common/ssh/private-key.ts';
+import { parseKeyLine, type SshKey } from '../../../../common/ssh/public-key.ts';
+import { signSsh } from '../../../../common/ssh/signature.ts';
+import type { NodeAttestor } from '../../../attestor/node-attestor.ts';
+
+/** As in SPIRE, an empty path means the default. */
+const pathOr = (usual: string) =>
+  z
+    .string()
+    .overwrite((path) => path || usual)
+    .default(usual);
+
+const schema = z.strictObject({
+  host_key_path: pathOr('/etc/ssh/ssh_host_rsa_key'),
+  host_cert_path: pathOr('/etc/ssh/ssh_host_rsa_key-cert.pub'),
+});
+
+type Config = z.output<typeof schema>;
+
+/** Attests the node by its SSH host certificate. */
+export const sshPop = definePlugin({
+  type: 'NodeAttestor',
+  name: 'sshpop',
+  config: schema,
+  async create(config: Config): Promise<NodeAttestor> {
+    // A wrong file ends the start, not the first attestation.
+    await readFiles(config);
+    return {
+      type: 'sshpop',
+      async begin() {
+        const { blob, hostKey } = await readFiles(config);
+        return {
+          payload: new Secret<Uint8Array>(sshPayload.encode({ Certificate: blob })),
+          answer: (challenge) =>
+            step('INTERNAL', 'cannot answer the challenge', () => answer(hostKey, challenge)),
+        };
+      },
+    };
+  },
+});
+
+async function readFiles({ host_cert_path: certificatePath, host_key_path: keyPath }: Config) {
+  const { blob, publicKey } = await step('CERTIFICATE_INVALID', 'cannot use host_cert_path', () =>
+    parseSshCertificate(parseKeyLine(readSavedFile(certificatePath).toString())),
+  );
+  const hostKey = await step('KEY_INVALID', 'cannot use host_key_path', () => {
+    const key = parseSshPrivateKey(readSavedFile(keyPath).toString());
+    if (createPublicKey(key).equals(publicKey.key)) return { type: publicKey.type, key };
+    throw new SpiffeError(
+      'KEY_INVALID',
+      `the key does not fit the certificate in ${certificatePath}`,
+    );
+  });
+  return { blob, hostKey };
+}
+
+function answer(hostKey: SshKey, challenge: Uint8Array): Uint8Array {
+  const nonce = randomBytes(nonceBytes);
+  const { format, blob } = signSsh(
+    hostKey,
+    combineNonces(sshChallenge.parse(challenge).Nonce, nonce),
+  );
+  return sshAnswer.encode({ Nonce: nonce, Signature: { Format: format, Blob: blob } });
+}
+
+const step = createAgentStep('sshpop');
