@@ -58,6 +58,8 @@ const builtIns: BuiltIns = {
       (await import('../plugins/NodeAttestor/join_token/join-token.ts')).joinToken,
     k8s_psat: async () => (await import('../plugins/NodeAttestor/k8s_psat/k8s-psat.ts')).k8sPsat,
     sshpop: async () => (await import('../plugins/NodeAttestor/sshpop/sshpop.ts')).sshPop,
+    http_challenge: async () =>
+      (await import('../plugins/NodeAttestor/http_challenge/http-challenge.ts')).httpChallenge,
     x509pop: async () => (await import('../plugins/NodeAttestor/x509pop/x509pop.ts')).x509Pop,
   },
   WorkloadAttestor: {

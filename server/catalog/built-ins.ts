@@ -36,6 +36,11 @@ const builtIns: ReadonlyMap<string, BuiltIn<never>> = new Map<string, BuiltIn<ne
     async () => (await import('../plugins/NodeAttestor/sshpop/sshpop.ts')).sshPop,
   ],
   [
+    'NodeAttestor http_challenge',
+    async () =>
+      (await import('../plugins/NodeAttestor/http_challenge/http-challenge.ts')).httpChallenge,
+  ],
+  [
     'NodeAttestor x509pop',
     async () => (await import('../plugins/NodeAttestor/x509pop/x509pop.ts')).x509Pop,
   ],

@@ -1,0 +1,77 @@
+import { hostname as systemHostname } from 'node:os';
+import { z } from 'zod';
+import { definePlugin } from '../../../../common/catalog/plugin.ts';
+import { createHttpServer, type HttpServerOptions } from '../../../../common/http/http-server.ts';
+import type { Logger } from '../../../../common/log/logger.ts';
+import {
+  agentNameSchema,
+  hostnameSchema,
+  httpNonce,
+  httpPayload,
+  noncePathOf,
+} from '../../../../common/node-attestation/http-challenge.ts';
+import { createAgentStep } from '../../../../common/node-attestation/step.ts';
+import { Secret } from '../../../../common/secret/secret.ts';
+import type { NodeAttestor, NodeAttestorSession } from '../../../attestor/node-attestor.ts';
+
+/** As in SPIRE, an empty name means the default. */
+const nameOr = (usual: () => string, rule: z.ZodString) =>
+  z
+    .string()
+    .overwrite((name) => name || usual())
+    .pipe(rule)
+    .prefault('');
+
+const schema = z.strictObject({
+  hostname: nameOr(systemHostname, hostnameSchema),
+  agentname: nameOr(() => 'default', agentNameSchema),
+  /** 0 takes any free port. */
+  port: z.int().min(0).max(65_535).default(0),
+  /** Where a proxy in front of the agent listens; 0 when there is none. */
+  advertised_port: z.int().min(0).max(65_535).default(0),
+});
+
+type Config = z.output<typeof schema>;
+
+/** Attests the node by serving the server's nonce under its DNS name. The port is open only meanwhile. */
+export const httpChallenge = definePlugin({
+  type: 'NodeAttestor',
+  name: 'http_challenge',
+  config: schema,
+  create: (config: Config, { log }: { readonly log: Logger }): NodeAttestor => ({
+    type: 'http_challenge',
+    begin: () => begin(config, log),
+  }),
+});
+
+async function begin(config: Config, log: Logger): Promise<NodeAttestorSession> {
+  const { agentname, hostname } = config;
+  let page = { status: 404, contentType: 'text/plain', body: 'not found\n' };
+  const server = await step('UNAVAILABLE', 'cannot serve the challenge', () =>
+    listenEverywhere({ port: config.port, routes: { [noncePathOf(agentname)]: () => page }, log }),
+  );
+  const port = config.advertised_port || server.port;
+  return {
+    payload: new Secret<Uint8Array>(httpPayload.encode({ hostname, agentname, port })),
+    answer: (challenge) =>
+      step('INTERNAL', 'cannot answer the challenge', () => {
+        page = { ...page, status: 200, body: `${httpNonce.parse(challenge).nonce}\n` };
+        // It only says "ready", but SPIRE refuses an empty answer.
+        return Buffer.from('\n');
+      }),
+    end() {
+      server
+        .close()
+        .catch((error: unknown) => log.warn('Failed to close the challenge port', { error }));
+    },
+  };
+}
+
+/** `::` serves both families, but does not exist in a kernel without IPv6. */
+function listenEverywhere(options: Omit<HttpServerOptions, 'host'>) {
+  return createHttpServer({ ...options, host: '::' }).catch(() =>
+    createHttpServer({ ...options, host: '0.0.0.0' }),
+  );
+}
+
+const step = createAgentStep('http_challenge');

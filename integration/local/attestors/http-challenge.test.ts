@@ -1,0 +1,125 @@
+// The server's rules, over a network that is a fake: nothing is dialled.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { httpChallenge as agentPlugin } from '../../../agent/plugins/NodeAttestor/http_challenge/http-challenge.ts';
+import { httpNonce } from '../../../common/node-attestation/http-challenge.ts';
+import { httpChallenge } from '../../../server/plugins/NodeAttestor/http_challenge/http-challenge.ts';
+import { FakeClock, until } from '../../../testkit/fake-clock.ts';
+import { assertRefused, signal, trustDomain } from './exchange.ts';
+
+interface Case {
+  readonly data?: object;
+  readonly claim?: object;
+  readonly addresses?: readonly string[];
+  readonly page?: (nonce: string) => Promise<string>;
+  readonly knownAgent?: object;
+  readonly clock?: FakeClock;
+}
+
+async function attest({
+  data = {},
+  claim,
+  addresses = ['10.0.0.7'],
+  page,
+  knownAgent,
+  clock = new FakeClock(),
+}: Case) {
+  let nonce = '';
+  const dialled: string[] = [];
+  const server = await httpChallenge.create(httpChallenge.config.parse(data), {
+    trustDomain,
+    clock,
+    tokens: { find: async () => knownAgent },
+    network: {
+      resolve: async () => addresses,
+      async fetchNonce(_claim, allowed) {
+        dialled.push(...allowed);
+        return page?.(nonce) ?? nonce;
+      },
+    },
+  });
+  const payload = JSON.stringify({
+    hostname: 'node-7.demo.test',
+    agentname: 'default',
+    port: 80,
+    ...claim,
+  });
+  const respond = async (challenge: Uint8Array) => {
+    ({ nonce } = httpNonce.parse(challenge));
+    return Buffer.from('\n');
+  };
+  return { ...(await server.attest(Buffer.from(payload), respond, signal)), dialled };
+}
+
+test('a name attests once, unless only root can answer and tofu is off', async () => {
+  assert.equal((await attest({})).canReattest, false);
+  await assert.rejects(attest({ knownAgent: {} }), /has attested before/);
+  for (const ports of [{ required_port: 80 }, { allow_non_root_ports: false }]) {
+    assert.ok((await attest({ knownAgent: {}, data: { ...ports, tofu: false } })).canReattest);
+  }
+  for (const ports of [{}, { required_port: 1024 }])
+    await assert.rejects(attest({ data: { ...ports, tofu: false } }), /must be true/);
+});
+
+test('patterns have the syntax of Go, and match anywhere in the name', async () => {
+  await attest({ data: { allowed_dns_patterns: ['^other', '(?i)[[:digit:]]\\.DEMO\\.test\\z'] } });
+  await assert.rejects(attest({ data: { allowed_dns_patterns: ['*'] } }), /allowed_dns_patterns/);
+});
+
+test('only the allowed addresses of a name are dialled', async () => {
+  assert.deepEqual((await attest({ addresses: ['127.0.1.1', '192.0.2.7'] })).dialled, [
+    '192.0.2.7',
+  ]);
+});
+
+for (const [what, given, reason] of [
+  ['another port', { data: { required_port: 81 } }, /required_port/],
+  [
+    'a port of any user',
+    { data: { allow_non_root_ports: false }, claim: { port: 1024 } },
+    /non_root/,
+  ],
+  ['a foreign name', { data: { allowed_dns_patterns: ['^other'] } }, /matches none/],
+  ['localhost in any spelling', { claim: { hostname: 'LocalHost.' } }, /names no node/],
+  ['a name of the server itself', { addresses: ['127.0.0.1'] }, /loopback/],
+  ['a private address when told to', { data: { allow_private_addresses: false } }, /private/],
+  ['a closed port', { page: () => Promise.reject(new Error('ECONNREFUSED')) }, /ECONNREFUSED/],
+  ['a part of the nonce', { page: async (nonce: string) => nonce.slice(0, -1) }, /not the nonce/],
+] as const) {
+  test(`refuses ${what}`, () => assertRefused(attest(given), 'PERMISSION_DENIED', reason));
+}
+
+test('refuses the nonce of an earlier attestation', async () => {
+  let first: string | undefined;
+  const page = async (nonce: string) => (first ??= nonce);
+  await attest({ page });
+  await assertRefused(attest({ page }), 'PERMISSION_DENIED', /not the nonce/);
+});
+
+test('refuses a claim that would change the URL', async () => {
+  const names = ['', '..', 'a/b', 'a:1', 'a@b', 'a#', 'a\n'];
+  for (const claim of [
+    ...names.flatMap((name) => [{ hostname: name }, { agentname: name }]),
+    { port: 0 },
+    { port: 65_616 },
+  ]) {
+    await assertRefused(attest({ claim }), 'INVALID_ARGUMENT', /message\.\w+ is/);
+  }
+});
+
+test('gives a node ten seconds', async () => {
+  const clock = new FakeClock();
+  const refused = assertRefused(
+    attest({ clock, page: () => new Promise(() => undefined) }),
+    'PERMISSION_DENIED',
+    /within 10 s/,
+  );
+  await until(() => clock.pending > 0);
+  await clock.advance(10_000);
+  await refused;
+});
+
+test('the agent takes an empty name for the default, and refuses one that no server would take', () => {
+  assert.equal(agentPlugin.config.parse({ hostname: 'a', agentname: '' }).agentname, 'default');
+  assert.throws(() => agentPlugin.config.parse({ agentname: 'a_b' }), /must be a letter/);
+});

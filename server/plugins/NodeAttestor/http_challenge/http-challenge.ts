@@ -1,0 +1,69 @@
+import { randomBytes } from 'node:crypto';
+import { definePlugin } from '../../../../common/catalog/plugin.ts';
+import type { Clock } from '../../../../common/clock/clock.ts';
+import { withDeadline } from '../../../../common/clock/deadline.ts';
+import { SpiffeError } from '../../../../common/errors/spiffe-error.ts';
+import { httpNonce, httpPayload } from '../../../../common/node-attestation/http-challenge.ts';
+import { createServerStep } from '../../../../common/node-attestation/step.ts';
+import { spiffeIdFrom, type SpiffeId } from '../../../../common/spiffe/spiffe-id.ts';
+import type { TrustDomain } from '../../../../common/spiffe/trust-domain.ts';
+import type { NodeAttestor } from '../../../attestation/node-attestor.ts';
+import { allowedAddresses, checkClaim } from './claim.ts';
+import { httpChallengeConfig, type HttpChallengeConfig } from './config.ts';
+import { systemNetwork, type Network } from './network.ts';
+
+interface HttpChallengeHost {
+  readonly trustDomain: TrustDomain;
+  readonly clock: Clock;
+  /** The store of agents and their join tokens. */
+  readonly tokens: { find(agentId: SpiffeId): Promise<object | undefined> };
+  readonly network?: Network;
+}
+
+/** Admits a node that serves a nonce under the DNS name that it claims. */
+export const httpChallenge = definePlugin({
+  type: 'NodeAttestor',
+  name: 'http_challenge',
+  config: httpChallengeConfig,
+  create: (config: HttpChallengeConfig, host: HttpChallengeHost): NodeAttestor => ({
+    async attest(payload, challenge, signal) {
+      const { clock, network = systemNetwork, tokens: agents, trustDomain } = host;
+      const claim = await step('INVALID_ARGUMENT', 'the payload is malformed', () =>
+        httpPayload.parse(payload),
+      );
+      const { hostname } = claim;
+      await step('PERMISSION_DENIED', 'the hostname or port is not allowed', () =>
+        checkClaim(claim, config),
+      );
+
+      const nonce = `${randomBytes(32).toString('base64url')}=`;
+      await challenge(httpNonce.encode({ nonce }));
+      // One text for every failure, so that nobody reads from it which names exist and which ports are open.
+      await step('PERMISSION_DENIED', `the challenge of ${hostname} failed`, () =>
+        withDeadline(clock, timeoutMs, signal, async (limited) => {
+          const addresses = allowedAddresses(
+            await network.resolve(hostname, limited),
+            config.allowsPrivate,
+          );
+          if ((await network.fetchNonce(claim, addresses, limited)) === nonce) return;
+          throw new SpiffeError('PERMISSION_DENIED', 'the page is not the nonce');
+        }),
+      );
+
+      const agentId = spiffeIdFrom(trustDomain, `/spire/agent/http_challenge/${hostname}`);
+      if (config.tofu && (await agents.find(agentId)) !== undefined) throw taken(hostname);
+      const selectors = [{ type: 'http_challenge', value: `hostname:${hostname}` }];
+      return { agentId, selectors, canReattest: !config.tofu };
+    },
+  }),
+});
+
+function taken(hostname: string): SpiffeError {
+  return new SpiffeError(
+    'PERMISSION_DENIED',
+    `nodeattestor(http_challenge): ${hostname} has attested before; evict its agent to admit it again`,
+  );
+}
+
+const step = createServerStep('http_challenge');
+const timeoutMs = 10_000;

@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer, type RequestListener } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { test } from 'node:test';
+import { systemNetwork } from './network.ts';
+
+async function fetchFrom(listener: RequestListener, signal = new AbortController().signal) {
+  // Closing waits for the connection, so every test shows that none is left open.
+  await using server = createServer(listener).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  return await systemNetwork.fetchNonce(
+    { hostname: 'node.invalid', agentname: 'a', port },
+    ['127.0.0.1'],
+    signal,
+  );
+}
+
+test('dials the given address, and asks it for the claimed name', async () => {
+  assert.match(
+    await fetchFrom(({ headers }, response) => response.end(`${headers.host!}\n`)),
+    /^node\.invalid:\d+$/,
+  );
+});
+
+test('takes neither a redirect nor an error page for an answer', async () => {
+  for (const status of [302, 404]) {
+    await assert.rejects(
+      fetchFrom((_, response) => response.writeHead(status, { location: '/' }).end('nonce')),
+      new RegExp(`status ${status}`),
+    );
+  }
+});
+
+test('reads only the start of a page that never ends', async () => {
+  assert.equal(await fetchFrom((_, response) => response.write('a'.repeat(1000))), 'a'.repeat(64));
+});
+
+test('leaves a silent node when told to', async () => {
+  const over = new AbortController();
+  await assert.rejects(
+    fetchFrom(() => over.abort(), over.signal),
+    /aborted/,
+  );
+});
