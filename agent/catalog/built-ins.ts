@@ -60,6 +60,8 @@ const builtIns: BuiltIns = {
     sshpop: async () => (await import('../plugins/NodeAttestor/sshpop/sshpop.ts')).sshPop,
     http_challenge: async () =>
       (await import('../plugins/NodeAttestor/http_challenge/http-challenge.ts')).httpChallenge,
+    tpm_devid: async () =>
+      (await import('../plugins/NodeAttestor/tpm_devid/tpm-devid.ts')).tpmDevId,
     x509pop: async () => (await import('../plugins/NodeAttestor/x509pop/x509pop.ts')).x509Pop,
   },
   WorkloadAttestor: {

@@ -33,6 +33,9 @@ const secretKeys = new Set([
   'approle_id',
   'approle_secret_id',
   'connection_string',
+  'devid_password',
+  'owner_hierarchy_password',
+  'endorsement_hierarchy_password',
 ]);
 
 function isWrapper(schema: unknown): schema is z.ZodOptional | z.ZodDefault | z.ZodPrefault {

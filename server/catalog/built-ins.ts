@@ -41,6 +41,10 @@ const builtIns: ReadonlyMap<string, BuiltIn<never>> = new Map<string, BuiltIn<ne
       (await import('../plugins/NodeAttestor/http_challenge/http-challenge.ts')).httpChallenge,
   ],
   [
+    'NodeAttestor tpm_devid',
+    async () => (await import('../plugins/NodeAttestor/tpm_devid/tpm-devid.ts')).tpmDevId,
+  ],
+  [
     'NodeAttestor x509pop',
     async () => (await import('../plugins/NodeAttestor/x509pop/x509pop.ts')).x509Pop,
   ],

@@ -1,0 +1,61 @@
+import { readdirSync } from 'node:fs';
+import { definePlugin } from '../../../../common/catalog/plugin.ts';
+import type { Clock } from '../../../../common/clock/clock.ts';
+import { asError, hasCodeWithin } from '../../../../common/errors/spiffe-error.ts';
+import type { Logger } from '../../../../common/log/logger.ts';
+import { createAgentStep } from '../../../../common/node-attestation/step.ts';
+import type { NodeAttestor } from '../../../attestor/node-attestor.ts';
+import { readDevId, tpmDevIdConfig, type TpmDevIdConfig } from './config.ts';
+import { chooseDevice, openDevice } from './device.ts';
+import { prepareProof } from './proof.ts';
+import { Tpm } from './tpm.ts';
+
+interface TpmDevIdHost {
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Attests the node by a DevID certificate whose key is in its TPM. The TPM is open only meanwhile. */
+export const tpmDevId = definePlugin({
+  type: 'NodeAttestor',
+  name: 'tpm_devid',
+  config: tpmDevIdConfig,
+  async create(config: TpmDevIdConfig, { clock, log }: TpmDevIdHost): Promise<NodeAttestor> {
+    // A wrong file ends the start, not the first attestation.
+    await readDevId(config);
+    const path = await step(
+      'FAILED_PRECONDITION',
+      'cannot find the TPM',
+      () => config.tpm_device_path || chooseDevice(readdirSync('/dev')),
+    );
+    let wrongPassword: Error | undefined;
+    return {
+      type: 'tpm_devid',
+      async begin(signal) {
+        // A few more tries would lock the TPM, for its other users too.
+        if (wrongPassword !== undefined) throw wrongPassword;
+        const devId = await readDevId(config);
+        await lastClosing;
+        const device = await step('UNAVAILABLE', 'cannot open the TPM', () => openDevice(path));
+        const tpm = new Tpm(device, clock, signal);
+        const end = () => {
+          lastClosing = tpm
+            .close()
+            .catch((error: unknown) => log.warn('Failed to release the TPM', { error }));
+        };
+        try {
+          return { ...(await prepareProof(tpm, devId, config)), end };
+        } catch (error) {
+          if (hasCodeWithin(error, 'KEY_INVALID')) wrongPassword = asError(error);
+          end();
+          await lastClosing;
+          throw error;
+        }
+      },
+    };
+  },
+});
+
+/** The next attestation needs the room of the last one's keys, also when the plugin was reconfigured between them. */
+let lastClosing = Promise.resolve();
+const step = createAgentStep('tpm_devid');

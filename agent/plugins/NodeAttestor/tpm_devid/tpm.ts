@@ -1,0 +1,62 @@
+import { uint32 } from '../../../../common/binary/fields.ts';
+import type { Clock } from '../../../../common/clock/clock.ts';
+import { withDeadline } from '../../../../common/clock/deadline.ts';
+import { SpiffeError } from '../../../../common/errors/spiffe-error.ts';
+import { encodeCommand, parseResponse, type Command, type Response } from './command.ts';
+import type { Device } from './device.ts';
+
+/** Runs commands, and remembers what they put into the TPM: it may have room for only three keys. */
+export class Tpm {
+  readonly #device: Device;
+  readonly #clock: Clock;
+  readonly #signal: AbortSignal;
+  readonly #handles = new Set<number>();
+
+  constructor(device: Device, clock: Clock, signal: AbortSignal) {
+    this.#device = device;
+    this.#clock = clock;
+    this.#signal = signal;
+  }
+
+  /** Throws when the TPM refuses, stays busy or silent, or the signal was aborted before. */
+  async run(command: Command): Promise<Response> {
+    this.#signal.throwIfAborted();
+    const response = await this.#send(command);
+    if (response.handle !== 0) this.#handles.add(response.handle);
+    return response;
+  }
+
+  async flush(handle: number): Promise<void> {
+    this.#handles.delete(handle);
+    await this.#send({ name: 'FlushContext', parameters: [uint32(handle)] });
+  }
+
+  /** Flushes what is left, and closes the device. */
+  async close(): Promise<void> {
+    try {
+      for (const handle of this.#handles) await this.flush(handle);
+    } finally {
+      await this.#device.close();
+    }
+  }
+
+  async #send(command: Command): Promise<Response> {
+    // A command under way is awaited, or nobody would learn the handle to flush.
+    const { signal: never } = new AbortController();
+    for (let attempt = 0; attempt < mostAttempts; attempt++) {
+      // Many TPMs ask for one repeat when a key is first used; that needs no pause.
+      if (attempt > 1) await this.#clock.sleep(pauseMs);
+      const bytes = await withDeadline(this.#clock, timeoutMs, never, (signal) =>
+        this.#device.exchange(encodeCommand(command), signal),
+      );
+      const response = parseResponse(command, bytes);
+      if (response !== undefined) return response;
+    }
+    throw new SpiffeError('UNAVAILABLE', `the TPM stays too busy for TPM2_${command.name}`);
+  }
+}
+
+const mostAttempts = 12;
+const pauseMs = 500;
+/** A slow chip takes minutes to make an RSA key. */
+const timeoutMs = 300_000;
