@@ -67,6 +67,7 @@ const builtIns: BuiltIns = {
   WorkloadAttestor: {
     docker: async () => (await import('../plugins/WorkloadAttestor/docker/docker.ts')).docker,
     k8s: async () => (await import('../plugins/WorkloadAttestor/k8s/k8s.ts')).k8s,
+    systemd: async () => (await import('../plugins/WorkloadAttestor/systemd/systemd.ts')).systemd,
     unix: async () => (await import('../plugins/WorkloadAttestor/unix/unix.ts')).unix,
   },
 };
