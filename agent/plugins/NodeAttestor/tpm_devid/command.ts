@@ -45,7 +45,7 @@ export function encodeCommand({
 
 /**
  * Undefined when the TPM asks to be asked again. Throws KEY_INVALID for a wrong password that counts towards a
- * lockout, and FAILED_PRECONDITION for any other refusal.
+ * lockout, and INTERNAL for any other refusal.
  */
 export function parseResponse({ name }: Command, bytes: Buffer): Response | undefined {
   const reader = new ByteReader(bytes);
@@ -60,7 +60,7 @@ function refusal(name: string, code: number): SpiffeError {
   // A code with bit 7 also says which argument was wrong.
   const kind = (code & 0x80) === 0 ? code : code & 0xbf;
   return new SpiffeError(
-    kind === countedPassword ? 'KEY_INVALID' : 'FAILED_PRECONDITION',
+    kind === countedPassword ? 'KEY_INVALID' : 'INTERNAL',
     `TPM2_${name} failed with code 0x${code.toString(16)}: ${meanings.get(kind) ?? 'see tpm2_rc_decode'}`,
   );
 }

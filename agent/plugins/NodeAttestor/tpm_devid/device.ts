@@ -29,7 +29,7 @@ export async function openDevice(path: string): Promise<Device> {
     };
   }
   if (!kind.isCharacterDevice())
-    throw new SpiffeError('INVALID_ARGUMENT', `${path} is neither a character device nor a socket`);
+    throw new SpiffeError('CONFIG_INVALID', `${path} is neither a character device nor a socket`);
   const file = await open(path, 'r+');
   return {
     // The driver wants the command in one write, and gives the response in one read.

@@ -13,7 +13,7 @@ export interface Entity {
   readonly password: Secret<string>;
 }
 
-export interface LoadedKey extends Entity {
+interface LoadedKey extends Entity {
   readonly publicArea: Buffer;
 }
 
