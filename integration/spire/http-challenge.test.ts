@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../testkit/temporary-folder.ts';
-import { installTools } from '../local/attestors/tools.ts';
+import { installTools } from '../attestors/tools.ts';
 import { runCliOrFail } from '../local/harness/programs.ts';
 import { pairings } from './peers.ts';
 

@@ -1,5 +1,5 @@
 import { test } from 'node:test';
-import { serveUnit, startBus } from '../local/attestors/system-bus.ts';
+import { serveUnit, startBus } from '../attestors/system-bus.ts';
 import { startAgent } from '../local/harness/agent.ts';
 import { eventually, when } from '../local/harness/poll.ts';
 import { startServer } from '../local/harness/server.ts';

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { after, test } from 'node:test';
-import { tpmDevId as agentPlugin } from '../../../agent/plugins/NodeAttestor/tpm_devid/tpm-devid.ts';
-import { systemClock } from '../../../common/clock/clock.ts';
-import { describeConfig } from '../../../common/config/describe.ts';
-import { silentLogger } from '../../../common/log/logger.ts';
-import { devIdAnswer, devIdPayload } from '../../../common/node-attestation/tpm-devid.ts';
-import { certificateFingerprint } from '../../../common/x509/proof-of-possession.ts';
-import type { Challenge } from '../../../server/attestation/node-attestor.ts';
-import { tpmDevId as serverPlugin } from '../../../server/plugins/NodeAttestor/tpm_devid/tpm-devid.ts';
-import { FakeClock } from '../../../testkit/fake-clock.ts';
-import { Workspace } from '../harness/workspace.ts';
+import { tpmDevId as agentPlugin } from '../../agent/plugins/NodeAttestor/tpm_devid/tpm-devid.ts';
+import { systemClock } from '../../common/clock/clock.ts';
+import { describeConfig } from '../../common/config/describe.ts';
+import { silentLogger } from '../../common/log/logger.ts';
+import { devIdAnswer, devIdPayload } from '../../common/node-attestation/tpm-devid.ts';
+import { certificateFingerprint } from '../../common/x509/proof-of-possession.ts';
+import type { Challenge } from '../../server/attestation/node-attestor.ts';
+import { tpmDevId as serverPlugin } from '../../server/plugins/NodeAttestor/tpm_devid/tpm-devid.ts';
+import { FakeClock } from '../../testkit/fake-clock.ts';
+import { Workspace } from '../local/harness/workspace.ts';
 import { assertRefused, flipped, signal, trustDomain } from './exchange.ts';
 import { startSoftwareTpm } from './software-tpm.ts';
 

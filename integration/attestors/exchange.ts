@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import type { ErrorCode } from '../../../common/errors/codes.ts';
-import { messageWithCauses, SpiffeError } from '../../../common/errors/spiffe-error.ts';
-import { parseTrustDomain } from '../../../common/spiffe/trust-domain.ts';
+import type { ErrorCode } from '../../common/errors/codes.ts';
+import { messageWithCauses, SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { parseTrustDomain } from '../../common/spiffe/trust-domain.ts';
 
 export const trustDomain = parseTrustDomain('demo.test');
 export const { signal } = new AbortController();
