@@ -46,7 +46,7 @@ test('while one kind cannot be read, entries are added and none is removed', asy
 });
 
 test('a store that fails in the middle of a pass loses nothing and gets nothing twice', async (t) => {
-  const { store, put, start, settle } = shopWorld(t);
+  const { clock, store, put, start, settle } = shopWorld(t);
   for (let at = 0; at < 500; at++) put(podOf(`shop/p${at}`, 'web', 'n2'));
   put(ruleOf('all', 'old'));
   const server = await start();
@@ -64,6 +64,8 @@ test('a store that fails in the middle of a pass loses nothing and gets nothing 
   assert.ok(count('/new') > 0 && count('/new') < 500);
   assert.equal(count('/old'), 500);
   store.entries.create = create;
+  await clock.advance(9_000);
+  assert.deepEqual([count('/old'), count('/new')], [500, 500]);
   await settle();
   assert.deepEqual([count('/old'), count('/new')], [0, 500]);
 });
