@@ -51,7 +51,6 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 1_20
   });
 
   test('two pods speak mTLS, told apart by namespace and service account', async () => {
-    await sigil.register();
     await sigil.apply('overlay/example');
     assert.deepEqual(await sigil.ask(60_000), introduced);
   });
@@ -75,12 +74,13 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 1_20
   });
 
   test('a label that comes gives an open stream its identity, one that goes takes it', async (t) => {
+    await sigil.registerNodes();
     await sigil.registerLabel('app', 'watcher', 'watcher');
     await sigil.registerLabel('tier', 'gold', 'gold');
     await sigil.cluster.apply(watcher);
     const updates = async () => {
       const log = await sigil.kubectl('-n', 'sigil-example', 'logs', 'watcher');
-      return [...log.matchAll(/SPIFFE ID:\s+spiffe:\/\/example\.org\/(\w+)/g)].map(
+      return [...log.matchAll(/SPIFFE ID:\s+spiffe:\/\/example\.org\/(watcher|gold)/g)].map(
         ([, name]) => name,
       );
     };

@@ -108,9 +108,17 @@ export class Deployment {
     return (await run(this.cluster.node.nsexec, [...command])).stdout;
   }
 
-  /** Registers the example as its own script does. */
-  register(): Promise<string> {
-    return this.onNode('bash', file('../../manifests/example/register.sh'));
+  /** Gives all agents the alias that entries made by hand hang below. */
+  registerNodes(): Promise<string> {
+    return this.server(
+      'entry',
+      'create',
+      '-node',
+      '-spiffeID',
+      'spiffe://example.org/cluster/main',
+      '-selector',
+      'k8s_psat:cluster:main',
+    );
   }
 
   /** Runs a command of the server in its pod. */

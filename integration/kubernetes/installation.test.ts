@@ -271,7 +271,6 @@ suite('Sigil on a cluster as kubeadm leaves it', { skip, timeout: 1_200_000 }, (
       }
       await sigil.follow(letGo);
       await apply(`overlays/${overlay}`);
-      await sigil.register();
       await sigil.follow(restartAgents);
       await untilWell();
       await sigil.follow(letGo);

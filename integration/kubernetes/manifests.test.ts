@@ -38,22 +38,36 @@ suite('the manifests on a real API server', { skip: reasonToSkip(), timeout: 1_2
       const accepted = await cluster.kubectl(...args);
       assert.equal(accepted.match(/^statefulset\.apps\/sigil-server /gm)?.length ?? 0, servers);
       assert.equal(
+        accepted.match(/^customresourcedefinition|\/sigil-registrar /gm)?.length ?? 0,
+        5 * servers,
+      );
+      assert.equal(
         /^daemonset\.apps\/sigil-agent /m.test(accepted),
         /^(base|overlays)/.test(folder),
       );
     });
   }
 
-  test('nobody is given more than it needs: no wildcard, no watch, no write but of tokens and one map', async () => {
+  test('nobody is given more than it needs: no wildcard, no secret, no write but of tokens, one map, statuses and events', async () => {
     const text = await cluster.kubectl('kustomize', `${manifests}base`);
     const rights = [
       ...text.matchAll(/resources:\n((?: +- .+\n)+)(?: +resourceNames:\n(?: +- .+\n)+)?/g),
     ];
-    assert.equal(rights.length, 6);
+    assert.equal(rights.length, 11);
     const verbs = [...text.matchAll(/verbs:\n((?: +- .+\n)+)/g)].flatMap(([, list = '']) =>
       list.trim().split(/\s*- /).filter(Boolean),
     );
-    assert.deepEqual([...new Set(verbs)].sort(), ['create', 'get', 'list', 'patch']);
+    assert.deepEqual([...new Set(verbs)].sort(), ['create', 'get', 'list', 'patch', 'watch']);
+    const written = [
+      ...text.matchAll(/resources:\n((?: +- .+\n)+) +verbs:\n(?: +- \w+\n)*? +- (?:create|patch)/g),
+    ].flatMap(([, list = '']) => list.match(/\w+$/gm) ?? []);
+    assert.deepEqual([...new Set(written)].sort(), [
+      'configmaps',
+      'events',
+      'status',
+      'tokenreviews',
+    ]);
+    assert.doesNotMatch(text, /- secrets$/m);
     assert.ok(!text.includes("'*'"));
   });
 

@@ -1,6 +1,7 @@
 // The overlays as pods: our agents under a real SPIRE server, then moved to two servers of ours over PostgreSQL.
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
+import { eventually } from '../local/harness/poll.ts';
 import { reasonToSkip } from './cluster/cluster.ts';
 import { assertUnbroken, Deployment } from './deployment.ts';
 
@@ -56,12 +57,14 @@ suite('The overlays', { skip: reasonToSkip({ spire: true }), timeout: 1_200_000 
     await deployed.apply('overlay/ha');
     await deployed.rolledOut('database', 'deployment/postgres');
     await deployed.rolledOut('sigil', 'statefulset/sigil-server');
-    await deployed.register();
     await deployed.rolledOut('sigil', 'daemonset/sigil-agent');
     const second = (...args: readonly string[]) =>
       deployed.kubectl('-n', 'sigil', 'exec', 'sigil-server-1', '--', 'sigil-server', ...args);
-    const entries = await second('entry', 'show');
-    assert.ok(entries.includes(webId) && entries.includes(ordersId), entries);
+    await eventually('the example is registered', async () => {
+      const entries = await second('entry', 'show');
+      assert.ok(entries.includes(webId) && entries.includes(ordersId), entries);
+      return true;
+    });
     const bundle = await second('bundle', 'show');
     assert.equal(bundle.match(/BEGIN CERTIFICATE/g)?.length, 2, 'each server has its own CA');
     assert.deepEqual(await deployed.ask(60_000), introduced);

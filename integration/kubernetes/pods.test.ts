@@ -69,11 +69,15 @@ suite(
       deployed = await Deployment.start([], 0);
       await deployed.apply('overlay/dev');
       await deployed.rolledOut('sigil', 'statefulset/sigil-server');
-      await deployed.register();
+      await deployed.registerNodes();
       for (const container of ['setup', 'proxy', 'app', 'host', 'fixed']) {
         await registerContainer(container);
       }
-      await deployed.kubectl('create', 'namespace', namespace);
+      await deployed.cluster.apply({
+        apiVersion: 'v1',
+        kind: 'Namespace',
+        metadata: { name: namespace, labels: { 'sigil/register': 'false' } },
+      });
       await deployed.rolledOut('sigil', 'daemonset/sigil-agent');
       writeFileSync(join(deployed.cluster.node.manifests, 'fixed.json'), JSON.stringify(fixed));
       await deployed.cluster.apply(kinds, onHost);
@@ -205,6 +209,52 @@ suite(
         /no workload attestor knows the process: the cgroup file names no container/,
       );
       await assert.rejects(explain('nobody'), /there is no pod \\?"kinds\/nobody\\?" on the node/);
+    });
+
+    test('the agent fetches the identity of a new account before its container runs, and explains it', async (t) => {
+      const logsOf = (...what: readonly string[]) =>
+        deployed.kubectl('logs', '--timestamps', ...what);
+      const timeOf = (log: string, text: string) =>
+        Date.parse(
+          log
+            .split('\n')
+            .find((line) => line.includes(text))
+            ?.split(' ')[0] ?? assert.fail(text),
+        );
+      const containers = [
+        { ...sigil, name: 'main', command: ['sh', '-c', 'echo running; exec sleep 3600'] },
+      ];
+      const leadsMs: number[] = [];
+      for (let at = 0; at < 10; at++) {
+        const name = `new-${at}`;
+        const metadata = { namespace: 'default', name };
+        await deployed.cluster.apply(
+          { apiVersion: 'v1', kind: 'ServiceAccount', metadata },
+          { ...pod(name, { serviceAccountName: name, containers }), metadata },
+        );
+        leadsMs.push(
+          await eventually(
+            `${name} runs and has its X509-SVID`,
+            async () =>
+              timeOf(await logsOf(name), 'running') -
+              timeOf(await logsOf('-n', 'sigil', 'ds/sigil-agent'), `/sa/${name}`),
+          ),
+        );
+      }
+      leadsMs.sort((a, b) => b - a);
+      t.diagnostic(
+        `the agent asked for the X509-SVID before the container ran: p50 ${leadsMs[4]!} ms, p99 (the least of 10) ${leadsMs[9]!} ms`,
+      );
+      assert.ok(leadsMs[4]! > 0, leadsMs.join());
+      assert.match(
+        await deployed.agent('explain', '-pod', 'default/new-0'),
+        /It gets an identity[^]*ServiceAccount\/default\/new-0: Registered/,
+      );
+      assert.match(
+        await deployed.agent('explain', '-pod', `${namespace}/kinds`),
+        /NotSelected: namespace kinds has the label sigil\/register=false/,
+      );
+      await deployed.kubectl('delete', 'pods', '--all');
     });
 
     test('k8s check finds nothing missing in the pods that the manifests make', async () => {

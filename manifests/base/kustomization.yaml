@@ -5,6 +5,10 @@ resources:
   - namespace.yaml
   - quota.yaml
   - server-rbac.yaml
+  - registration-rbac.yaml
+  - crds/clusterspiffeids.yaml
+  - crds/clusterstaticentries.yaml
+  - crds/clusterfederatedtrustdomains.yaml
   - server.yaml
   - agent-rbac.yaml
   - agent.yaml

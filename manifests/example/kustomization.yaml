@@ -1,5 +1,5 @@
 # Two pods, each an application and an Envoy sidecar that gets its identity from the agent of its node. The sidecars' bootstraps
-# are what `sigil-agent envoy bootstrap -options web.sidecar.json` prints. register.sh makes the identities.
+# are what `sigil-agent envoy bootstrap -options web.sidecar.json` prints. The server registers their service accounts.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: sigil-example

@@ -23,3 +23,5 @@ patches:
   - { target: { kind: ClusterRoleBinding, name: sigil-server }, path: remove.yaml }
   - { target: { kind: Role, name: sigil-server }, path: remove.yaml }
   - { target: { kind: RoleBinding, name: sigil-server }, path: remove.yaml }
+  - { target: { name: sigil-registrar }, path: remove.yaml }
+  - { target: { kind: CustomResourceDefinition }, path: remove.yaml }
