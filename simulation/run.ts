@@ -4,7 +4,7 @@ import { whyStranded } from './checks/stranded.ts';
 import { seed as seedRandomness } from './determinism.ts';
 import { commandDisturbances } from './disturbances/commands.ts';
 import { connectionDisturbances } from './disturbances/connections.ts';
-import type { Trouble } from './disturbances/disturbance.ts';
+import type { Disturbance, Trouble } from './disturbances/disturbance.ts';
 import { machineDisturbances } from './disturbances/machines.ts';
 import { hourMs, minuteMs, recoveryMs } from './time.ts';
 import { World } from './world.ts';
@@ -12,6 +12,8 @@ import { World } from './world.ts';
 interface RunOptions {
   readonly seed: number;
   readonly lengthMs: number;
+  /** All kinds by default. */
+  readonly kinds?: readonly Disturbance[] | undefined;
   /** No timer fires late, which costs many times as much. */
   readonly isExact?: boolean;
   /** Gets the whole story, with the logs of the programs. */
@@ -29,15 +31,17 @@ interface Outcome {
   readonly story: readonly string[];
 }
 
-const disturbances = Object.values({
+/** Every kind of disturbance by its name. */
+export const disturbances = {
   ...machineDisturbances,
   ...connectionDisturbances,
   ...commandDisturbances,
-});
+};
 
 /** One run, in episodes: several things go wrong at once and are put right; then all must be well. */
 export async function simulate({
   isExact = false,
+  kinds = Object.values(disturbances),
   lengthMs,
   print,
   seed,
@@ -50,7 +54,7 @@ export async function simulate({
   await world.begin();
   await requireWell(world);
   while (story.violation === undefined && universe.now < lengthMs) {
-    const troubles = await disturb(world);
+    const troubles = await disturb(world, kinds);
     await universe.pass(recoveryMs);
     if (troubles.some(({ blocksRenewal }) => blocksRenewal)) rescues.push(...(await rescue(world)));
     await requireWell(world);
@@ -76,8 +80,8 @@ export async function simulate({
 }
 
 /** Draws from a few kinds only, so that the same kinds meet more often than among all. */
-async function disturb(world: World): Promise<readonly Trouble[]> {
-  const kinds = Array.from({ length: 2 + world.random(6) }, () => world.pick(disturbances));
+async function disturb(world: World, all: readonly Disturbance[]): Promise<readonly Trouble[]> {
+  const kinds = Array.from({ length: 2 + world.random(6) }, () => world.pick(all));
   const troubles: Trouble[] = [];
   const lasting: Trouble[] = [];
   for (let left = 2 + world.random(6); left > 0; left--) {

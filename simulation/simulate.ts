@@ -1,5 +1,5 @@
 /**
- * usage: npm run simulate -- [--seed N | --from N] [--days N] [--exact] [--log]
+ * usage: npm run simulate -- [--seed N | --from N] [--days N] [--only KIND,…] [--exact] [--log]
  *
  * Runs the simulated world of one seed, or of one after the other until it is stopped. For what goes wrong it prints
  * the seed, which gives the same run again, and the end of the story.
@@ -7,7 +7,7 @@
 import './determinism.ts';
 import { parseArgs } from 'node:util';
 import { systemClock } from '../common/clock/clock.ts';
-import { simulate } from './run.ts';
+import { disturbances, simulate } from './run.ts';
 import { dayMs } from './time.ts';
 
 const { values } = parseArgs({
@@ -15,6 +15,7 @@ const { values } = parseArgs({
     seed: { type: 'string' },
     from: { type: 'string', default: String(Math.floor(systemClock.now() / 1000)) },
     days: { type: 'string', default: '30' },
+    only: { type: 'string' },
     exact: { type: 'boolean', default: false },
     log: { type: 'boolean', default: false },
   },
@@ -22,6 +23,12 @@ const { values } = parseArgs({
 const print = (line: string) => void process.stdout.write(`${line}\n`);
 const options = {
   lengthMs: wholeNumber('days', values.days) * dayMs,
+  kinds: values.only
+    ?.split(',')
+    .map(
+      (name) =>
+        disturbances[name] ?? refuse(`--only takes ${Object.keys(disturbances).join(', ')}`),
+    ),
   isExact: values.exact,
   print: values.log ? print : undefined,
 };
@@ -45,6 +52,10 @@ for (let seed = only ?? wholeNumber('from', values.from); seed <= (only ?? Infin
 function wholeNumber(name: string, text: string): number {
   const value = Number(text);
   if (Number.isSafeInteger(value) && value >= 0) return value;
-  process.stderr.write(`simulate: --${name} must be a whole number, got ${JSON.stringify(text)}\n`);
+  return refuse(`--${name} must be a whole number, got ${JSON.stringify(text)}`);
+}
+
+function refuse(text: string): never {
+  process.stderr.write(`simulate: ${text}\n`);
   process.exit(2);
 }

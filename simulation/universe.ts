@@ -9,7 +9,7 @@ interface Event {
 }
 
 const startMs = Date.UTC(2026, 0, 1);
-export const mostSlackMs = 30 * minuteMs;
+const mostSlackMs = 30 * minuteMs;
 /** The slack as a share of the time since the last `stir`. */
 const slackShare = 0.2;
 /** Shorter timers only batch work, and are always exact. */
@@ -76,7 +76,9 @@ export class Universe {
   /** Lets time pass, or less of it when `isOver` says so. What an event starts has settled before the next event. */
   async pass(ms: number, isOver = () => false): Promise<void> {
     const endMs = this.#now + ms;
-    for (await settle(); !isOver(); await settle()) {
+    for (;;) {
+      await settle();
+      if (isOver()) return;
       const next = this.#events.at(-1);
       this.#now = Math.min(next?.atMs ?? endMs, endMs);
       if (next === undefined || next.atMs > endMs) return;

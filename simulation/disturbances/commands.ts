@@ -1,3 +1,4 @@
+import type { Method } from '../../common/rpc/contract.ts';
 import { localAuthorityService as authorities } from '../../common/rpc/services/local-authority.ts';
 import { svidService } from '../../common/rpc/services/svid.ts';
 import type { Grant } from '../operator.ts';
@@ -78,20 +79,30 @@ async function whileSigned(world: World, workload: Workload, command: () => Prom
   await command();
 }
 
+/** The methods for X.509 and for JWT answer alike. */
+type AuthorityAnswer = Partial<
+  Record<
+    'active' | `${'prepared' | 'activated' | 'tainted' | 'revoked'}_authority`,
+    { readonly authority_id: string } | null
+  >
+>;
+
 /** The steps of an operator who distrusts a key. */
 async function replaceAuthority(world: World, kind: 'X509' | 'JWT') {
   const { operator, story, universe } = world;
   const server = world.pick(world.servers);
+  const ask = (method: Method<object, AuthorityAnswer>, request: object) =>
+    operator.call(method, request, server);
   story.tell(`${server.name} prepares a new ${kind} authority`);
-  const prepared = await operator.call(authorities[`Prepare${kind}Authority`], {}, server);
+  const prepared = await ask(authorities[`Prepare${kind}Authority`], {});
   await universe.pass(10 * minuteMs);
-  const { active } = await operator.call(authorities[`Get${kind}AuthorityState`], {}, server);
+  const { active } = await ask(authorities[`Get${kind}AuthorityState`], {});
   const next = { authority_id: prepared.prepared_authority?.authority_id ?? '' };
   const old = { authority_id: active?.authority_id ?? '' };
   await whileSigned(world, world.pick(world.workloads), async () => {
     story.tell(`${server.name} activates it and taints the old one`);
-    await operator.call(authorities[`Activate${kind}Authority`], next, server);
-    await operator.call(authorities[`Taint${kind}Authority`], old, server);
+    await ask(authorities[`Activate${kind}Authority`], next);
+    await ask(authorities[`Taint${kind}Authority`], old);
   });
-  return { afterRecovery: () => operator.call(authorities[`Revoke${kind}Authority`], old, server) };
+  return { afterRecovery: () => ask(authorities[`Revoke${kind}Authority`], old) };
 }
