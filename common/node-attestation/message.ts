@@ -3,11 +3,11 @@ import { SpiffeError } from '../errors/spiffe-error.ts';
 import { isJsonObject } from '../text/json-object.ts';
 
 /** A JSON message between the two sides of a node attestor. */
-interface Message<Value> {
+type Message<Value> = {
   encode(value: Value): Buffer;
   /** Throws INVALID_ARGUMENT, without repeating what it was given. */
   parse(bytes: Uint8Array): Value;
-}
+};
 
 export function defineMessage<Shape extends z.ZodRawShape>(
   shape: Shape,
