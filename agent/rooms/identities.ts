@@ -53,6 +53,7 @@ export function startIdentities(
     onPublished: () => changes.emit('published'),
   });
   server.once('connected', () => manager.run(lifecycle.signal));
+  server.on('connected', () => manager.serverChanged());
 
   const jwtSvids = createJwtSvids(context, server);
   changes.on('bundle', (bundle) => {

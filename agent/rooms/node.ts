@@ -3,7 +3,7 @@ import { ServerWatch } from '../client/server-watch.ts';
 import type { AgentContext } from '../context.ts';
 import type { AgentStorage } from '../edges.ts';
 import { createHeartbeat } from '../heartbeat/create-heartbeat.ts';
-import { createKeeper } from '../svid/create-keeper.ts';
+import { createKeeper } from './create-keeper.ts';
 import type { Identities } from './identities.ts';
 import type { ServerConnection } from './server-connection.ts';
 import type { Workloads } from './workloads.ts';
@@ -17,7 +17,7 @@ export function startNode(
   { changes, manager }: Identities,
   { serving, streams }: Workloads,
 ): void {
-  const { clock, config, edges, log, run, spire, version } = context;
+  const { clock, config, log, run, version } = context;
   const { client } = server;
   const serverWatch = new ServerWatch({
     watch: (onNotice, signal) => client.watchChanges(onNotice, signal),
@@ -28,19 +28,27 @@ export function startNode(
   server.on('answered', () => serverWatch.serverAnswered());
   server.on('failed', (error) => serverWatch.serverFailed(error));
 
-  const shared = { client, clock, log, manager, plugins, version };
-  const heartbeat = createHeartbeat(config, { ...shared, streams });
-
-  const keeper = createKeeper(config, {
-    ...shared,
-    dialServer: edges.dialServer,
-    heartbeat,
-    serverWatch,
-    serving,
-    spire,
-    startManager: () => server.emit('connected'),
-    storage,
+  const heartbeat = createHeartbeat(config, {
+    client,
+    clock,
+    log,
+    manager,
+    plugins,
+    streams,
+    version,
   });
+  for (const part of [serverWatch, heartbeat]) {
+    server.on('connected', () => part.connected());
+    server.on('dialled', () => part.reconnected());
+  }
+  server.on('connected', () => {
+    client.postStatus(version, AbortSignal.timeout(30_000)).catch((error: unknown) => {
+      // Older servers lack the method, and nothing depends on it.
+      log.debug('Failed to post the status of the agent', { error });
+    });
+  });
+
+  const keeper = createKeeper(context, storage, plugins, server, manager, serving);
   server.on('answered', () => keeper.serverAnswered());
   server.on('refused', (error) => keeper.serverFailed(error));
   server.on('failed', (error) => keeper.serverFailed(error));

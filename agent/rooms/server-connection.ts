@@ -6,6 +6,8 @@ import { isDenial } from '../svid/denial.ts';
 interface ConnectionEvents {
   /** The agent has an X509-SVID, its first or a new one, and calls the server with it. */
   connected: [];
+  /** A new TCP connection is up. It may lead to another server, with other features. */
+  dialled: [];
   /**
    * A whole sync succeeded, so the server accepts this agent. A single call does not count: the server
    * answers `GetBundle` for anybody.

@@ -55,7 +55,12 @@ function start(t: TestContext, world: World, options: Partial<KeeperOptions> = {
     if (world.fault !== undefined) throw world.fault;
     return world.ca.sign(csrDer, world.id, { ttlMs: hourMs });
   };
+  const trust = {
+    bundle: undefined as Bundle | undefined,
+    setBundle: (bundle: Bundle) => void (trust.bundle = bundle),
+  };
   const keeper = new AgentSvidKeeper({
+    trust,
     trustDomain: world.ca.trustDomain,
     storage: {
       get data() {
@@ -97,7 +102,7 @@ function start(t: TestContext, world: World, options: Partial<KeeperOptions> = {
   const ending = new AbortController();
   keeper.run(ending.signal).catch(() => undefined);
   t.after(() => ending.abort());
-  return { keeper, stop: () => ending.abort() };
+  return { keeper, trust, stop: () => ending.abort() };
 }
 
 const idle = (world: World) => until(() => world.clock.pending > 0);
@@ -302,10 +307,11 @@ test('an evicted agent keeps serving while the server cannot be asked', async (t
 
 test('a tainted authority makes it renew once', async (t) => {
   const world = await createWorld();
-  const { keeper } = start(t, world);
+  const { keeper, trust } = start(t, world);
   await until(() => world.states.includes('active'));
   const [authority] = world.ca.bundle.x509Authorities;
   const tainted = { ...world.ca.bundle, x509Authorities: [{ der: authority!.der, tainted: true }] };
+  trust.setBundle(tainted);
   keeper.bundleChanged(tainted);
   await until(() => world.renewed === 1);
   await pass(world, 120_000);

@@ -56,8 +56,10 @@ export interface KeeperOptions extends StoredIdentityOptions {
   readonly rebootstrap: RebootstrapPolicy;
   readonly availabilityTargetMs?: number;
   readonly clock: Clock;
-  /** Called when the agent becomes or stays active with a new SVID, with a bundle to start from. */
-  readonly onActive: (bundle: Bundle) => void;
+  /** Holds the agent's only copy of its own bundle. The disk, an attestation and each sync write it. */
+  readonly trust: { readonly bundle: Bundle | undefined; setBundle(bundle: Bundle): void };
+  /** Called when the agent becomes or stays active with a new SVID. */
+  readonly onActive: () => void;
   readonly onState: (state: AgentState) => void;
   readonly random?: RandomUnit;
 }
@@ -86,7 +88,6 @@ export class AgentSvidKeeper {
   readonly #authorityWatch: UnknownAuthorityWatch;
   readonly #stored: StoredIdentity;
   #standing: IdentityStanding = { kind: 'none' };
-  #bundle: Bundle | undefined;
   /** The last attempt ended for want of a bundle. */
   #lacksBundle = false;
 
@@ -120,7 +121,6 @@ export class AgentSvidKeeper {
 
   /** Hears of a new bundle: it is kept for the next start, and taint makes the SVID renew. */
   bundleChanged(bundle: Bundle): void {
-    this.#bundle = bundle;
     this.#stored.saveBundle(bundle);
     this.#alarm.ring();
   }
@@ -185,6 +185,10 @@ export class AgentSvidKeeper {
     return !this.#hasValidSvid() || this.#isDenied() || this.#authorityWatch.isDue(now);
   }
 
+  get #bundle(): Bundle | undefined {
+    return this.#options.trust.bundle;
+  }
+
   get #svid(): AgentSvid | undefined {
     return credentialOf(this.#standing)?.svid;
   }
@@ -245,7 +249,7 @@ export class AgentSvidKeeper {
   #restore(): void {
     const { clock, log } = this.#options;
     const restored = this.#stored.restore();
-    if (restored.kind !== 'nothing') this.#bundle = restored.bundle;
+    if (restored.kind !== 'nothing') this.#options.trust.setBundle(restored.bundle);
     if (restored.kind !== 'identity') return;
     const { bundle, svid } = restored;
     if (isExpired(svid, clock.now())) {
@@ -337,12 +341,12 @@ export class AgentSvidKeeper {
 
   /** The new connection is there before the old one goes; calls under way end on the old one. */
   #activate(svid: AgentSvid, bundle: Bundle): void {
-    const { client, dial, onActive } = this.#options;
+    const { client, dial, onActive, trust } = this.#options;
     const credential = this.#credential(svid, bundle);
-    this.#bundle = bundle;
+    trust.setBundle(bundle);
     client.use(dial(svid, () => this.#bundle ?? bundle));
     this.#apply({ kind: 'obtained', credential });
-    onActive(bundle);
+    onActive();
   }
 
   #credential(svid: AgentSvid, bundle: Bundle): Credential {

@@ -1,0 +1,66 @@
+import { attestNode } from '../attestor/attest.ts';
+import { BootstrapProgress } from '../attestor/bootstrap-progress.ts';
+import { loadTrustBundle } from '../attestor/trust-bundle-source.ts';
+import type { AgentPlugins } from '../catalog/catalog.ts';
+import type { AgentContext } from '../context.ts';
+import type { AgentStorage } from '../edges.ts';
+import type { Serving } from '../serving.ts';
+
+import { AgentSvidKeeper, type KeeperOptions } from '../svid/keeper.ts';
+import type { ServerConnection } from './server-connection.ts';
+
+/** The keeper of the agent's own X509-SVID. It tells the server connection when the agent is connected. */
+export function createKeeper(
+  context: AgentContext,
+  storage: AgentStorage,
+  plugins: AgentPlugins,
+  connection: ServerConnection,
+  trust: KeeperOptions['trust'],
+  serving: Serving,
+): AgentSvidKeeper {
+  const { clock, config, edges, spire } = context;
+  const { client } = connection;
+  const { availabilityTargetMs: target, rebootstrap, server, trustBundle, trustDomain } = config;
+  const log = context.log.child({ subsystem_name: 'attestor' });
+  const progress = new BootstrapProgress({ storage, clock, log, metrics: spire.metrics });
+  const address = { ...server, trustDomain, clock };
+  return new AgentSvidKeeper({
+    trustDomain,
+    storage,
+    keys: spire.keys(plugins.keys),
+    attest: async (csrDer, bundle, signal) => {
+      const channel = edges.dialServer({ ...address, bundle: () => bundle });
+      try {
+        const again = serving.state.kind !== 'attesting';
+        return await spire.nodeAttestation(plugins.nodeAttestor.type, again, () =>
+          attestNode(channel, plugins.nodeAttestor, csrDer, signal),
+        );
+      } finally {
+        channel.close();
+      }
+    },
+    loadBundle: (signal) =>
+      loadTrustBundle(trustBundle, trustDomain, { ...progress.attempt(), server }, signal),
+    dial: ({ chainDer, key }, bundle) =>
+      edges.dialServer({
+        ...address,
+        bundle,
+        identity: { chainDer, keyPair: key.keyPair() },
+        onConnected: () => connection.emit('dialled'),
+      }),
+    client: {
+      use: (channel) => client.use(channel),
+      renewAgent: (csrDer, signal) => spire.renewal(() => client.renewAgent(csrDer, signal)),
+    },
+    rebootstrap,
+    ...(target === undefined ? {} : { availabilityTargetMs: target }),
+    clock,
+    log,
+    trust,
+    onActive: () => {
+      progress.succeeded();
+      connection.emit('connected');
+    },
+    onState: (state) => serving.enter(state),
+  });
+}
