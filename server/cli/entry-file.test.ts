@@ -66,6 +66,16 @@ test('what an export has for a join token is left out with a note, a workload be
   assert.match(notes[1] ?? '', /^Note: 1 entry with an agent of a join token .*: .*\/below\n$/);
 });
 
+test('account entries and node aliases of an export are left to the registrar', () => {
+  const { names, notes } = creatable(
+    exported({ parent_id: id('/spire/nodes/main'), spiffe_id: id('/ns/a/sa/b') }),
+    exported({ parent_id: id('/spire/server'), spiffe_id: id('/spire/nodes/main/n1') }),
+    exported(),
+  );
+  assert.deepEqual(names, ['spiffe://zeta.test/web']);
+  assert.match(notes.join(''), /^Note: 2 entries left out, which registration by Kubernetes/);
+});
+
 test('a note names a few, however many there are', () => {
   const many = Array.from({ length: 40 }, (_, at) =>
     exported({ ...alias, spiffe_id: id(`/${at}`) }),

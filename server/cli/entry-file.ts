@@ -21,6 +21,8 @@ export interface FileEntry {
    * it is what `token generate -spiffeID` registers, or a workload below the agent.
    */
   readonly ofToken: 'alias' | 'workload' | undefined;
+  /** An exported account entry or node alias, which only a registrar can make. */
+  readonly isAutomatic?: boolean;
 }
 
 /**
@@ -51,18 +53,25 @@ export function entriesFromJson(
     // Who writes an ID as text means it; an export has whatever was there.
     isExported: entry.parent_id.isExported,
     ofToken: entry.parent_id.isExported ? tokenPartOf(entry) : undefined,
+    isAutomatic:
+      entry.parent_id.isExported &&
+      [entry.parent_id, entry.spiffe_id].some(({ id }) => id.path.startsWith('/spire/nodes/')),
   }));
 }
 
 /** What is created of a file; what only another server could use is left out. Both are told of on stderr. */
-export function creatableOf<Wanted extends Pick<FileEntry, 'spiffeId' | 'ofToken'>>(
+export function creatableOf<Wanted extends Pick<FileEntry, 'spiffeId' | 'ofToken' | 'isAutomatic'>>(
   wanted: readonly Wanted[],
   io: Pick<CliIo, 'stderr'>,
 ): Wanted[] {
   const those = (part: FileEntry['ofToken']) => wanted.filter(({ ofToken }) => ofToken === part);
-  const notes = [aliasNote(those('alias')), workloadNote(those('workload'))];
+  const notes = [
+    aliasNote(those('alias')),
+    workloadNote(those('workload')),
+    automaticNote(wanted.filter(({ isAutomatic }) => isAutomatic)),
+  ];
   for (const note of notes) if (note !== undefined) io.stderr.write(`Note: ${note}\n`);
-  return wanted.filter(({ ofToken }) => ofToken !== 'alias');
+  return wanted.filter(({ isAutomatic, ofToken }) => ofToken !== 'alias' && !isAutomatic);
 }
 
 type Read = z.output<typeof entrySchema>;
@@ -81,6 +90,12 @@ function aliasNote(aliases: readonly Pick<FileEntry, 'spiffeId'>[]): string | un
   if (aliases.length === 0) return undefined;
   const count = countText(aliases.length, 'entry', 'entries');
   return `${count} left out, made for a join token by the server of the export: ${idsOf(aliases)}; token generate -spiffeID makes them for new tokens`;
+}
+
+function automaticNote(entries: readonly Pick<FileEntry, 'spiffeId'>[]): string | undefined {
+  if (entries.length === 0) return undefined;
+  const count = countText(entries.length, 'entry', 'entries');
+  return `${count} left out, which registration by Kubernetes makes by itself: ${idsOf(entries)}`;
 }
 
 function workloadNote(entries: readonly Pick<FileEntry, 'spiffeId'>[]): string | undefined {
