@@ -5,17 +5,11 @@ import { entryService } from '../../common/rpc/services/entry.ts';
 import type { RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
 import type { spire } from '../../proto/gen/spire-api.js';
 import type { EntryChanges } from '../manager/cache.ts';
+import type { KnownEntries } from '../manager/sync.ts';
 import { entryFromProto, sameEntry } from './entry-mapping.ts';
 
 type SyncRequest = spire.api.server.entry.v1.SyncAuthorizedEntriesRequest;
 type SyncResponse = spire.api.server.entry.v1.SyncAuthorizedEntriesResponse;
-
-/** The agent's cached entries. */
-export interface KnownEntries {
-  readonly entryCount: number;
-  findEntry(entryId: string): RegistrationEntry | undefined;
-  entryIds(): Iterable<string>;
-}
 
 /** Deadline of the whole exchange; SPIRE's agent gives 30 s too. */
 const syncTimeoutMs = 30_000;

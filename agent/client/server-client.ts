@@ -15,8 +15,9 @@ import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import type { NodeTokenGrant } from '../heartbeat/heartbeat.ts';
 import type { EntryChanges } from '../manager/cache.ts';
 import type { MintOutcome, MintRequest } from '../manager/minting.ts';
+import type { KnownEntries } from '../manager/sync.ts';
 import { bundleFromProto } from './bundle-mapping.ts';
-import { getAuthorizedEntries, syncAuthorizedEntries, type KnownEntries } from './entries.ts';
+import { getAuthorizedEntries, syncAuthorizedEntries } from './entries.ts';
 
 interface ServerClientOptions {
   readonly log: Logger;

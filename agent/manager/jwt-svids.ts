@@ -3,17 +3,10 @@ import type { Clock } from '../../common/clock/clock.ts';
 import { hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
+import type { JwtSvid } from '../../common/spiffe/jwt-svid.ts';
 import type { RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import { isFromTheFuture } from './rotation.ts';
-
-interface JwtSvid {
-  readonly token: string;
-  /** Whom it names, which may not be the ID of the entry it was asked for: that may have changed at the server. */
-  readonly spiffeId: SpiffeId;
-  readonly issuedAtMs: number;
-  readonly expiresAtMs: number;
-}
 
 interface JwtSvidsOptions {
   readonly mint: (

@@ -6,7 +6,7 @@ import { requireBundleOf, requireOwnBundle } from './believed-bundle.ts';
 import type { Cache, EntryChanges } from './cache.ts';
 
 /** What the agent has already; the server's answer is told as a difference to it. */
-interface KnownEntries {
+export interface KnownEntries {
   readonly entryCount: number;
   findEntry(entryId: string): RegistrationEntry | undefined;
   entryIds(): Iterable<string>;

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { Agent as HttpsAgent } from 'node:https';
 import { isIPv6 } from 'node:net';
+import type { Environment } from '../config/expand-env.ts';
 import { SpiffeError } from '../errors/spiffe-error.ts';
 import { Secret } from '../secret/secret.ts';
 
@@ -21,8 +22,6 @@ export type ServerTrust = { readonly caPem: string } | 'system' | 'none';
 
 /** Reads the credentials anew at each call, so that rotated ones are picked up at once. */
 export type FindClusterAccess = () => Promise<ClusterAccess>;
-
-export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The mounted service account of the pod that this process runs in. */
 export function inClusterAccess(

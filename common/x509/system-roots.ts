@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { env as ownEnvironment } from 'node:process';
 import { getCACertificates } from 'node:tls';
+import type { Environment } from '../config/expand-env.ts';
 
 /** Where a host keeps the CA certificates that it trusts. */
 interface RootStore {
@@ -11,8 +12,6 @@ interface RootStore {
   /** All count: a company's CA is often put beside what the distribution brings. */
   readonly folders: readonly string[];
 }
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
  * The CA certificates of the host, in PEM, read anew when its store changes: where Debian, Red Hat, SUSE and Alpine

@@ -1,5 +1,5 @@
 import type { Clock } from '../../common/clock/clock.ts';
-import { runLoop } from '../../common/lifecycle/lifecycle.ts';
+import { repeat } from '../../common/lifecycle/repeat.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { Metrics } from '../../common/telemetry/metrics.ts';
 import type { AuthorityKind } from './journal.ts';
@@ -37,16 +37,8 @@ export function watchAuthorityExpiry(options: AuthorityExpiryOptions, signal: Ab
     }
   };
   look();
-  runLoop(
-    signal,
-    (error) => log.error('The watch over authorities ended', { error }),
-    async () => {
-      while (!signal.aborted) {
-        await clock.sleep(lookMs, signal);
-        look();
-      }
-    },
-  );
+  const onFailure = (error: unknown) => log.error('Failed to measure the authorities', { error });
+  void repeat({ clock, everyMs: lookMs, signal, onFailure }, look);
 }
 
 const lookMs = 30_000;

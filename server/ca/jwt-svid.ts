@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Clock } from '../../common/clock/clock.ts';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
+import type { JwtSvid } from '../../common/spiffe/jwt-svid.ts';
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { KeyType } from '../../common/x509/keys.ts';
 import { joseSignature } from '../../common/x509/signature.ts';
@@ -17,13 +18,6 @@ interface JwtSvidRequest {
   readonly issuer?: string;
   /** Adds a random `jti`. */
   readonly includeJti?: boolean;
-}
-
-interface JwtSvid {
-  readonly spiffeId: SpiffeId;
-  readonly token: string;
-  readonly issuedAtMs: number;
-  readonly expiresAtMs: number;
 }
 
 /** What signing needs of the CA manager. */

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import type { Clock } from '../../common/clock/clock.ts';
 import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { HttpTls } from '../../common/http/http-server.ts';
-import { runLoop } from '../../common/lifecycle/lifecycle.ts';
+import { repeat } from '../../common/lifecycle/repeat.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import { normalizeSaved } from '../../common/text/utf8-text.ts';
 
@@ -38,17 +38,8 @@ export class ServingCertificate {
 
   /** Reads the files again and again until the signal. */
   run(signal: AbortSignal): void {
-    const { clock, files, log } = this.#options;
-    runLoop(
-      signal,
-      (error) => log.error('Reading of the serving certificate ended', { error }),
-      async () => {
-        while (!signal.aborted) {
-          await clock.sleep(files.syncIntervalMs, signal);
-          await this.reload();
-        }
-      },
-    );
+    const { clock, files } = this.#options;
+    void repeat({ clock, everyMs: files.syncIntervalMs, signal }, () => this.reload());
   }
 
   /** Never throws: a half-written pair is logged and read again next time. */

@@ -1,4 +1,5 @@
 import type { Clock } from '../../common/clock/clock.ts';
+import { repeat } from '../../common/lifecycle/repeat.ts';
 
 /** What the follower reads; the datastore's change log satisfies it. */
 interface Changes {
@@ -116,16 +117,9 @@ export class ChangeFollower {
     );
   }
 
-  async #poll(signal: AbortSignal): Promise<void> {
-    for (;;) {
-      try {
-        await this.#options.clock.sleep(this.#options.pollMs, signal);
-      } catch {
-        // The server shuts down.
-        return;
-      }
-      this.#catchUpSoon();
-    }
+  #poll(signal: AbortSignal): Promise<void> {
+    const { clock, pollMs: everyMs } = this.#options;
+    return repeat({ clock, everyMs, signal }, () => this.#catchUpSoon());
   }
 }
 

@@ -1,5 +1,6 @@
 import type { Clock } from '../../common/clock/clock.ts';
-import { inClusterAccess, type Environment } from '../../common/kube/cluster-access.ts';
+import type { Environment } from '../../common/config/expand-env.ts';
+import { inClusterAccess } from '../../common/kube/cluster-access.ts';
 import { KubeClient } from '../../common/kube/kube-client.ts';
 import { kubeConfigAccess } from '../../common/kube/kube-config.ts';
 

@@ -131,7 +131,7 @@ export class WatchHub {
     });
   }
 
-  /** Nothing is kept for nobody: an agent that comes later asks for everything anyway. */
+  /** Records changes only while agents watch: an agent that comes later syncs everything. */
   #note(add: (changes: Changes) => void): void {
     if (this.#watched.size === 0) return;
     if (this.#changes === undefined) {

@@ -1,8 +1,9 @@
 import type { z } from 'zod';
 import { definePlugin } from '../../../../common/catalog/plugin.ts';
 import type { Clock } from '../../../../common/clock/clock.ts';
+import type { Environment } from '../../../../common/config/expand-env.ts';
 import { SpiffeError } from '../../../../common/errors/spiffe-error.ts';
-import { inClusterAccess, type Environment } from '../../../../common/kube/cluster-access.ts';
+import { inClusterAccess } from '../../../../common/kube/cluster-access.ts';
 import { KubeClient } from '../../../../common/kube/kube-client.ts';
 import type { Logger } from '../../../../common/log/logger.ts';
 import { dialUnix } from '../../../../common/rpc/client/rpc-channel.ts';

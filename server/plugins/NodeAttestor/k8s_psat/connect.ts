@@ -1,8 +1,8 @@
 import type { Clock } from '../../../../common/clock/clock.ts';
+import type { Environment } from '../../../../common/config/expand-env.ts';
 import {
   inClusterAccess,
   type ClusterAccess,
-  type Environment,
   type FindClusterAccess,
 } from '../../../../common/kube/cluster-access.ts';
 import { KubeClient } from '../../../../common/kube/kube-client.ts';
