@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
-import { lifetimeSeconds } from '../local/harness/pace.ts';
+import { slowness } from '../local/harness/pace.ts';
 import { eventually } from '../local/harness/poll.ts';
 import { startCluster, type Cluster, type Image, type Node } from './cluster/cluster.ts';
 
@@ -170,7 +170,7 @@ export class Deployment {
   }
 
   async rolledOut(namespace: string, what: string): Promise<void> {
-    const timeout = `--timeout=${lifetimeSeconds(120)}s`;
+    const timeout = `--timeout=${Math.round(120 * slowness())}s`;
     await this.kubectl('-n', namespace, 'rollout', 'status', what, timeout);
   }
 

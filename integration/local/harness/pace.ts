@@ -7,8 +7,8 @@ let highest = 1;
 
 /**
  * How many times longer work takes than on an idle machine: the kernel counts for how long this process ran
- * and for how long it could have run but waited for a core. What a test does within a time, and the lifetimes that it
- * gives certificates, are multiplied by it, so that a starved run takes longer instead of failing.
+ * and for how long it could have run but waited for a core. Deadlines are multiplied by it,
+ * so that a starved run takes longer instead of failing.
  */
 export function slowness(): number {
   let counters: string;
@@ -22,7 +22,10 @@ export function slowness(): number {
   return highest;
 }
 
-/** A lifetime in whole seconds: `atLeast` on an idle machine, more on a busy one. */
+/**
+ * A lifetime in whole seconds: `atLeast` on an idle machine, more on a busy one. Tests wait out lifetimes, under traffic
+ * that slows the others, so these grow less than deadlines do.
+ */
 export function lifetimeSeconds(atLeast: number): number {
-  return Math.ceil(atLeast * slowness());
+  return Math.ceil(atLeast * Math.sqrt(slowness()));
 }
