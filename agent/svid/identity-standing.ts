@@ -36,7 +36,8 @@ export interface Credential {
   readonly svid: AgentSvid;
   /** By the monotonic clock: a wall clock that is set back must not let the SVID expire. */
   readonly renewAtMs: number;
-  /** By the monotonic clock too. */
+  /** These two by the monotonic clock too. */
+  readonly obtainedAtMs: number;
   readonly expiresAtMs: number;
   /** By the monotonic clock: a taint causes no renewal before this. */
   readonly ignoresTaintUntilMs: number;

@@ -541,3 +541,21 @@ test('a renewed SVID that cannot be stored is used only when the stored one is a
   await pass(world, 0.15 * hourMs);
   assert.equal(world.dialled, 2);
 });
+
+test('an agent that was attested with an SVID from the future attests again within minutes', async (t) => {
+  const world = await createWorld();
+  const attest = async (csrDer: Uint8Array) => {
+    const notBeforeMs = world.clock.now() + (world.attested++ === 0 ? 400 * hourMs : 0);
+    const chainDer = await world.ca.sign(csrDer, agentId, {
+      notBeforeMs,
+      notAfterMs: notBeforeMs + hourMs,
+    });
+    return { chainDer, reattestable: true, bundle: world.bundle };
+  };
+  start(t, world, { attest });
+  await idle(world);
+  await pass(world, 60_000);
+  assert.equal(world.attested, 1);
+  await pass(world, 300_000);
+  assert.equal(world.attested, 2);
+});

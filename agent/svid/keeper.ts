@@ -8,7 +8,7 @@ import { parseCertificate } from '../../common/x509/certificate.ts';
 import { createCsr } from '../../common/x509/csr.ts';
 import type { Attestation } from '../attestor/attest.ts';
 import { requireOwnBundle } from '../manager/believed-bundle.ts';
-import { rotationTime, taintedRetryMs } from '../manager/rotation.ts';
+import { isFromTheFuture, rotationTime, taintedRetryMs } from '../manager/rotation.ts';
 import { generateNextKey, type AgentKey } from './agent-keys.ts';
 import { agentSvidOf, isExpired, isTainted, requireCurrent, type AgentSvid } from './agent-svid.ts';
 import { isRefusal, isUnknownAuthority, withRemedy } from './denial.ts';
@@ -68,6 +68,7 @@ const retryPolicy = { initialMs: 1_000, maxMs: 60_000 };
 /** Asking again soon after a refusal only fills the server's log. */
 const refusedPolicy = { initialMs: 30_000, maxMs: 300_000 };
 const shortestStayMs = 1_000;
+const postdatedRetryMs = 120_000;
 const longestSleepMs = 30_000;
 /** Of the life of an SVID: renewal begins at half of it, and has failed for a sixth of it by then. */
 const endingShare = 1 / 3;
@@ -202,7 +203,16 @@ export class AgentSvidKeeper {
   }
 
   #isRotationDue(): boolean {
-    return this.#untilRotation() <= 0 || this.#isTainted();
+    return this.#untilRotation() <= 0 || this.#isTainted() || this.#isPostdated();
+  }
+
+  /** Servers refuse the handshake of an SVID that a fast clock signed. A new attestation does not need that SVID. */
+  #isPostdated(): boolean {
+    const { clock } = this.#options;
+    const credential = credentialOf(this.#standing);
+    if (credential?.svid.reattestable !== true) return false;
+    if (clock.monotonic() < credential.obtainedAtMs + postdatedRetryMs) return false;
+    return isFromTheFuture(credential.svid.notBeforeMs, clock.now());
   }
 
   #isTainted(): boolean {
@@ -355,6 +365,7 @@ export class AgentSvidKeeper {
     return {
       svid,
       renewAtMs: steadyMs + rotationTime(svid, availabilityTargetMs) - nowMs,
+      obtainedAtMs: steadyMs,
       expiresAtMs: steadyMs + svid.notAfterMs - nowMs,
       ignoresTaintUntilMs: isTainted(svid, bundle, nowMs) ? steadyMs + taintedRetryMs : 0,
     };
