@@ -14,6 +14,25 @@ export interface Finding {
   readonly fix: string;
 }
 
+/** What one may do to one kind of Kubernetes object. */
+export interface Right {
+  readonly verb: string;
+  /** Empty for the core group. */
+  readonly group: string;
+  readonly resource: string;
+  /** Empty for all namespaces, and for what is in none. */
+  readonly namespace?: string;
+  /** Empty for all objects. */
+  readonly name?: string;
+}
+
+/** A right that is needed, and what for. */
+export interface NeededRight extends Right {
+  readonly why: string;
+  /** The right to some objects by name will do: who asks does not know their names. */
+  readonly someByName?: boolean;
+}
+
 /** What a check may use. */
 export interface CheckHost {
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -21,6 +40,8 @@ export interface CheckHost {
   readonly procPath: string;
   readonly clock: Clock;
   readonly signal: AbortSignal;
+  /** By cluster: what other parts of the program do with the plugin's credentials. */
+  readonly otherRights?: ReadonlyMap<string, readonly NeededRight[]>;
 }
 
 /** Findings about one thing. */

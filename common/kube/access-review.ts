@@ -1,25 +1,6 @@
-import { findingsAbout, type Finding } from '../catalog/finding.ts';
+import { findingsAbout, type Finding, type NeededRight, type Right } from '../catalog/finding.ts';
 import { hasCode, messageOf } from '../errors/spiffe-error.ts';
 import { KubeApiError, type KubeClient } from './kube-client.ts';
-
-/** What one may do to one kind of object. */
-interface Right {
-  readonly verb: string;
-  /** Empty for the core group. */
-  readonly group: string;
-  readonly resource: string;
-  /** Empty for all namespaces, and for what is in none. */
-  readonly namespace?: string;
-  /** Empty for all objects. */
-  readonly name?: string;
-}
-
-/** A right that is needed, and what for. */
-export interface NeededRight extends Right {
-  readonly why: string;
-  /** The right to some objects by name will do: who asks does not know their names. */
-  readonly someByName?: boolean;
-}
 
 export type ReviewCalls = Pick<KubeClient, 'post'>;
 
@@ -29,11 +10,21 @@ export async function hasRight(
   right: Right,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const { verb, group, resource, namespace = '', name = '' } = right;
+  const { verb, group, namespace = '', name = '' } = right;
+  const [resource, subresource] = right.resource.split('/');
   const review = {
     apiVersion: 'authorization.k8s.io/v1',
     kind: 'SelfSubjectAccessReview',
-    spec: { resourceAttributes: { verb, group, resource, namespace, name } },
+    spec: {
+      resourceAttributes: {
+        verb,
+        group,
+        resource,
+        ...(subresource && { subresource }),
+        namespace,
+        name,
+      },
+    },
   };
   const path = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
   const { status } = (await api.post(path, review, signal)) as { status?: { allowed?: unknown } };

@@ -1,7 +1,7 @@
 // `k8s check` against a real API server: the shipped rights are enough, and each is missed by its name.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import type { Finding } from '../../common/catalog/finding.ts';
@@ -51,6 +51,22 @@ suite('k8s check on a real API server', { skip: reasonToSkip(), timeout: 1_200_0
 
   test('the rights of the manifests are all that the server needs', async () => {
     assert.deepEqual(await untilMissing(0), { code: 0, missing: [] });
+  });
+
+  test('with registration its rights are missed too, and its manifest brings them all', async () => {
+    const path = join(cluster.folder, 'registration.conf');
+    const block = 'server {\n registration { cluster "main" {} }\n';
+    writeFileSync(path, readFileSync(plainConfig, 'utf8').replace('server {', block));
+    const missed = check(path).findings.flatMap(({ outcome, what }) =>
+      outcome === 'ok' ? [] : what,
+    );
+    for (const right of ['watch pods', 'patch clusterspiffeids/status.spire.spiffe.io']) {
+      assert.ok(missed.includes(right), missed.join());
+    }
+    const rights = file('../../manifests/base/registration-rbac.yaml');
+    await cluster.kubectl('apply', '-f', rights);
+    await eventually('nothing is missing', () => check(path).code === 0 || undefined);
+    await cluster.kubectl('delete', '-f', rights);
   });
 
   test('without a profile the rights of the base are all, with one each of the reviewer is missed', async () => {

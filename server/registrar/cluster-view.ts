@@ -56,7 +56,8 @@ export class ClusterView {
   }
 }
 
-function kindsFor({ accountId, resources }: ClusterSettings): readonly Kind[] {
+/** The kinds that these settings make the registrar list and watch. */
+export function kindsFor({ accountId, resources }: ClusterSettings): readonly Kind[] {
   const kinds: Kind[] = [...resources];
   if (accountId !== undefined) kinds.push('ServiceAccount');
   if (resources.includes('ClusterSPIFFEID')) kinds.push('EndpointSlice');

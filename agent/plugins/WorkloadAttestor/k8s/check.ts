@@ -1,11 +1,15 @@
 import { readlinkSync, statSync } from 'node:fs';
-import { findingsAbout, type CheckHost, type Finding } from '../../../../common/catalog/finding.ts';
+import {
+  findingsAbout,
+  type CheckHost,
+  type Finding,
+  type NeededRight,
+} from '../../../../common/catalog/finding.ts';
 import { messageOf } from '../../../../common/errors/spiffe-error.ts';
 import {
   reviewRights,
   unreachable,
   whoAmI,
-  type NeededRight,
   type ReviewCalls,
 } from '../../../../common/kube/access-review.ts';
 import { silentLogger } from '../../../../common/log/logger.ts';

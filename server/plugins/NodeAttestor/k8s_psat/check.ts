@@ -1,11 +1,11 @@
-import { findingsAbout, type CheckHost, type Finding } from '../../../../common/catalog/finding.ts';
-import { messageOf } from '../../../../common/errors/spiffe-error.ts';
 import {
-  reviewRights,
-  unreachable,
-  whoAmI,
+  findingsAbout,
+  type CheckHost,
+  type Finding,
   type NeededRight,
-} from '../../../../common/kube/access-review.ts';
+} from '../../../../common/catalog/finding.ts';
+import { messageOf } from '../../../../common/errors/spiffe-error.ts';
+import { reviewRights, unreachable, whoAmI } from '../../../../common/kube/access-review.ts';
 import type { KubeCalls } from './cluster-api.ts';
 import { reviewToken } from './cluster-api.ts';
 import type { ClusterConfig } from './config.ts';
@@ -15,13 +15,14 @@ export async function checkCluster(
   name: string,
   config: ClusterConfig,
   api: KubeCalls,
-  { signal }: Pick<CheckHost, 'signal'>,
+  { otherRights, signal }: Pick<CheckHost, 'otherRights' | 'signal'>,
 ): Promise<readonly Finding[]> {
   const about = `NodeAttestor k8s_psat, cluster ${JSON.stringify(name)}`;
   const settings = settingFindings(about, config);
   try {
     const user = await whoAmI(api, signal);
-    const rights = await reviewRights(about, { api, user }, neededRights(config), signal);
+    const needed = [...neededRights(config), ...(otherRights?.get(name) ?? [])];
+    const rights = await reviewRights(about, { api, user }, needed, signal);
     const mayReview = rights[0]?.outcome === 'ok';
     const probe = mayReview ? [await probeReview(about, config, api, signal)] : [];
     const { ok } = findingsAbout(about);

@@ -1,0 +1,31 @@
+import type { NeededRight } from '../../common/catalog/finding.ts';
+import { kindsFor } from './cluster-view.ts';
+import { collections, type Kind } from './kinds.ts';
+import type { ClusterSettings } from './registrar-config.ts';
+
+/** What the registrar of a cluster must be allowed there, for `k8s check`. */
+export function registrarRights(settings: ClusterSettings): readonly NeededRight[] {
+  const reads = kindsFor(settings).flatMap((kind) =>
+    ['list', 'watch'].map((verb) => ({
+      verb,
+      ...nameOf(kind),
+      why: 'without it nothing is registered',
+    })),
+  );
+  if (settings.resources.length === 0) return reads;
+  const why = 'without it registration cannot report on its resources';
+  const statuses = settings.resources
+    .map(nameOf)
+    .map(({ group, resource }) => ({ verb: 'patch', group, resource: `${resource}/status`, why }));
+  return [
+    ...reads,
+    ...statuses,
+    { verb: 'create', group: '', resource: 'events', namespace: 'default', why },
+  ];
+}
+
+function nameOf(kind: Kind) {
+  const [, group = '', resource = ''] =
+    /^\/api(?:s\/([^/]+))?\/\w+\/(\w+)$/.exec(collections[kind].path) ?? [];
+  return { group, resource };
+}
