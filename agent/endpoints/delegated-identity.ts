@@ -6,7 +6,7 @@ import { delegatedIdentityService } from '../../common/rpc/services/delegated-id
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { IdentityView } from '../../common/spiffe/identity-view.ts';
 import type { JwtSvid } from '../../common/spiffe/jwt-svid.ts';
-import type { RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
+import { isAutomatic, type RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
 import type { Selector } from '../../common/spiffe/selector.ts';
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { Metrics } from '../../common/telemetry/metrics.ts';
@@ -164,7 +164,8 @@ async function* x509Svids(
   for await (const view of manager.views(subject.selectors, signal)) {
     subject.checkAlive();
     // What is being signed comes in a moment; nobody at all is an answer.
-    if (isFirst && view.identities.length === 0 && view.pending.length > 0) continue;
+    const isComing = view.pending.some(({ entryId }) => isFirst || isAutomatic(entryId));
+    if (view.identities.length === 0 && isComing) continue;
     if (isFirst && view.identities.length > 0) {
       seen();
       isFirst = false;

@@ -452,6 +452,11 @@ test('an automatic identity is never the first beside another, not even when it 
   const [alone, both] = [follow(cache, 'k8s:sa:web'), follow(cache, 'k8s:sa:web', 'k8s:ns:shop')];
   put(cache, svidOf('a'), '~a');
   assert.deepEqual([alone.ids(), both.ids()], [['~a'], []]);
+  assert.deepEqual(
+    both.current()?.pending.map(({ entryId }) => entryId),
+    ['z', '~a'],
+    'SDS must not call it lost',
+  );
   put(cache, svidOf('z'), 'z');
   assert.deepEqual(both.ids(), ['z', '~a']);
 });

@@ -108,7 +108,7 @@ export function viewOf(
   return {
     revision,
     identities: waits ? [] : members.flatMap(({ identity }) => identity ?? []),
-    pending: members.filter(({ identity }) => identity === undefined).map(pendingOf),
+    pending: members.filter(({ identity }) => waits || identity === undefined).map(pendingOf),
     bundle: bundles.own,
     federatedBundles: federatedOf(members, bundles),
   };
@@ -121,7 +121,8 @@ function tell(set: SetRecord, view: IdentityView): void {
 }
 
 function pendingOf({ entry, standing }: EntryRecord) {
-  return { entryId: entry.id, spiffeId: entry.spiffeId, reason: reasonOf(standing) };
+  const reason = reasonOf(standing) || "waiting for the workload's default identity";
+  return { entryId: entry.id, spiffeId: entry.spiffeId, reason };
 }
 
 function federatedOf(
