@@ -10,6 +10,7 @@ import { entryService } from '../../common/rpc/services/entry.ts';
 import { parseTrustDomain } from '../../common/spiffe/trust-domain.ts';
 import { spire } from '../../proto/gen/spire-api.js';
 import { adminFlags, withServer } from './admin-connection.ts';
+import { withoutRepeats } from './entry-input.ts';
 import { refusalsOf } from './entry-refusals.ts';
 import { warnOfDoubts } from './entry-results.ts';
 import { planJson, planText } from './entry-apply-text.ts';
@@ -17,7 +18,7 @@ import { creatableOf, entriesFromJson } from './entry-file.ts';
 import { impactOf, planEntries, type EntryPlan, type WantedEntry } from './entry-plan.ts';
 import { isOk, statusText, type EntryMessage, type StatusMessage } from './entry-text.ts';
 import { entriesFromYaml } from './entry-yaml.ts';
-import { listAllAgents, listAllEntries } from './list-all.ts';
+import { listAllAgents, listAllEntries, listAllOrigins } from './list-all.ts';
 
 /** Ours: makes what is registered equal to a file. */
 export const entryApply = defineCommand({
@@ -38,9 +39,12 @@ export const entryApply = defineCommand({
     const wanted = await entriesOf(flags.f, io);
     const { plan, impact, refused } = await withServer(flags, io, async (client) => {
       const registered = await listAllEntries(client, {});
-      const made = planEntries(registered, wanted, checkOwner(flags.owner), (fresh) =>
+      const planned = planEntries(registered, wanted, checkOwner(flags.owner), (fresh) =>
         creatableOf(fresh, io),
       );
+      // The registrar's IDs begin with the name of a cluster, which an owner may have too.
+      const origins = planned.delete.length === 0 ? undefined : await listAllOrigins(client);
+      const made = { ...planned, delete: planned.delete.filter(({ id }) => !origins?.has(id)) };
       if (!flags['dry-run']) {
         return { plan: await apply(client, made), impact: undefined, refused: [] };
       }
@@ -116,15 +120,6 @@ async function apply(client: RpcClient, plan: EntryPlan): Promise<EntryPlan> {
     throw new SpiffeError('FAILED_PRECONDITION', text);
   }
   return { ...plan, create: created };
-}
-
-/** A file describes sets; the server refuses a new entry that names a member twice. */
-function withoutRepeats(entry: EntryMessage): EntryMessage {
-  const selectors = new Map(entry.selectors.map((one) => [`${one.type}:${one.value}`, one]));
-  return Object.assign({}, entry, {
-    selectors: [...selectors.values()],
-    dns_names: [...new Set(entry.dns_names)],
-  });
 }
 
 async function inBatches(
