@@ -94,7 +94,7 @@ test('an API server that hangs is noticed within eight seconds of a reconnect', 
   assert.match(String(watch.failure), /hung/);
 });
 
-test('an optional collection is empty until it is served, but does not vanish', async (t) => {
+test('an optional collection is empty until it is served, and vanishes only after two minutes', async (t) => {
   const { cluster, clock, seen, watch, start } = setUp(t, 1, true);
   const notFound = () => Promise.reject(new KubeApiError(404, 'not found'));
   cluster.intercept = notFound;
@@ -104,8 +104,10 @@ test('an optional collection is empty until it is served, but does not vanish', 
   await clock.advance(6_000);
   cluster.intercept = notFound;
   watch.reconnect();
-  await clock.advance(6_000);
+  await clock.advance(110_000);
   assert.deepEqual([seen.size, watch.isComplete], [1, false]);
+  await clock.advance(20_000);
+  assert.deepEqual([seen.size, watch.isComplete], [0, true]);
 });
 
 test('pages that are too large for the client get smaller', async (t) => {

@@ -32,6 +32,7 @@ export class ListWatch {
   #pageSize = 250;
   #isComplete = false;
   #failure: unknown;
+  #unservedSinceMs = Infinity;
 
   constructor(options: ListWatchOptions) {
     this.#options = options;
@@ -111,6 +112,7 @@ export class ListWatch {
       signal.throwIfAborted();
       cancel();
       cancel = giveUpAfter(watchSeconds * 1000 + openWithinMs);
+      this.#unservedSinceMs = Infinity;
       this.#setState(true, undefined);
     };
     const query = `watch=true&allowWatchBookmarks=true&timeoutSeconds=${watchSeconds}&resourceVersion=${encodeURIComponent(this.#version ?? '')}`;
@@ -152,7 +154,12 @@ export class ListWatch {
     const hasWatchExpired = status === 410 && this.#version !== undefined;
     // 504 answers a version from the future, as after a restore of etcd.
     if (status === 404 || status === 410 || status === 504) this.#version = undefined;
-    const isAbsent = status === 404 && this.#options.optional === true && this.#keys.size === 0;
+    const isUnserved = status === 404 && this.#options.optional === true;
+    const nowMs = this.#options.clock.monotonic();
+    this.#unservedSinceMs = isUnserved ? Math.min(this.#unservedSinceMs, nowMs) : Infinity;
+    if (nowMs - this.#unservedSinceMs >= deletedAfterMs)
+      for (const key of this.#keys) this.#tell(key, undefined);
+    const isAbsent = isUnserved && this.#keys.size === 0;
     this.#setState(isAbsent, isAbsent || hasWatchExpired ? undefined : error);
   }
 
@@ -185,4 +192,6 @@ function parsePage(answer: unknown) {
 const restart = new Error('the consumer ended the attempt');
 const watchSeconds = 60;
 const openWithinMs = 8_000;
+/** An API server that starts answers 404 for a moment. After this long the CRD was deleted, with its objects. */
+const deletedAfterMs = 120_000;
 const longestPauseMs = 5_000;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { entryDefaults } from '../../common/spiffe/registration-entry.ts';
 import { parseSpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import { objectOf, podOf, settingsOf, shopWorld } from '../../testkit/registrar.ts';
 import { EntryIndex } from '../memory/entry-index.ts';
@@ -44,12 +45,12 @@ test('a node loses the entry ten seconds after its last pod of the account ended
 });
 
 test('a mirror pod, a node of another cluster and an earlier node of that name get nothing', async (t) => {
-  const { put, start, settle } = shopWorld(t);
+  const { put, start, clock } = shopWorld(t);
   put(podOf('shop/mirror', 'web', 'n2', { annotations: { 'kubernetes.io/config.mirror': 'x' } }));
   const server = await start();
   assert.deepEqual([server.heldBy('n2'), server.heldBy('n1', 'other')], [[], []]);
   put(objectOf('Node', 'n1', {}, { uid: 'uid-again' }));
-  await settle();
+  await clock.advance(0);
   assert.deepEqual([server.heldBy('n1'), server.heldBy('again')], [[], [web]]);
 });
 
@@ -104,4 +105,25 @@ test('two clusters that share identities each keep their own entries and nodes',
     server.heldBy('n2', name),
   ]);
   assert.deepEqual(held, [[web], [], [], [web]]);
+});
+
+test('an ID that a hand-made entry gives to one container is not given to the whole account', async (t) => {
+  const { start, store, settle } = shopWorld(t);
+  const narrow = {
+    ...entryDefaults,
+    id: 'narrow',
+    spiffeId: parseSpiffeId(`spiffe://example.test${web}`),
+    parentId: parseSpiffeId('spiffe://example.test/elsewhere'),
+    selectors: [{ type: 'k8s', value: 'container-name:envoy' }],
+  };
+  await store.entries.create([narrow], 0);
+  const server = await start();
+  await settle();
+  assert.deepEqual(server.heldBy('n1'), []);
+  await store.entries.delete(['narrow'], 0);
+  await settle();
+  assert.deepEqual(server.heldBy('n1'), [web]);
+  await store.entries.create([narrow], 0);
+  await settle();
+  assert.deepEqual(server.heldBy('n1'), [web], 'a later entry takes nothing from running pods');
 });

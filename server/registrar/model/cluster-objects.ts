@@ -100,7 +100,12 @@ export class ClusterObjects {
 
   #setResource(kind: ResourceKind, name: string, resource: Resource | undefined): void {
     const before = this.resources[kind].get(name);
-    put(this.resources[kind], name, resource);
+    const formerPods = before?.pods ?? before?.formerPods;
+    put(
+      this.resources[kind],
+      name,
+      resource?.fault === undefined ? resource : { ...resource, formerPods },
+    );
     if (
       before?.rank === resource?.rank &&
       isDeepStrictEqual(before?.object.spec, resource?.object.spec)
@@ -110,7 +115,7 @@ export class ClusterObjects {
     for (const [namespace, labels] of this.namespaces) {
       const selects = (rule?: PodRule) =>
         rule !== undefined && matchesLabels(rule.namespaceSelector, labels);
-      if (selects(before?.pods) || selects(resource?.pods))
+      if (selects(formerPods) || selects(resource?.pods))
         this.#touchPods(this.#podsByNamespace.of(namespace));
     }
     const needed = resource?.pods && membersReadBy(resource.pods);

@@ -20,7 +20,9 @@ export function podWishes(objects: ClusterObjects, pod: Pod): Wish[] {
   const wishes = selecting.flatMap(({ rule, from }) =>
     rule.fallback ? [] : podWish(objects, from, rule, pod),
   );
-  const isServed = wishes.some(({ kind }) => kind === 'wanted' || kind === 'refused');
+  const isServed =
+    wishes.some(({ kind }) => kind === 'wanted' || kind === 'refused') ||
+    isKeptByInvalid(objects, pod);
   const reason = 'it is a fallback and another resource serves the pod';
   for (const { rule, from } of selecting) {
     if (!rule.fallback) continue;
@@ -28,6 +30,14 @@ export function podWishes(objects: ClusterObjects, pod: Pod): Wish[] {
     else wishes.push(podWish(objects, from, rule, pod));
   }
   return wishes;
+}
+
+/** A typo in a resource must not give its pods the fallback's identity, which may become their default. */
+function isKeptByInvalid(objects: ClusterObjects, pod: Pod): boolean {
+  return objects.resources.ClusterSPIFFEID.values().some(
+    ({ formerPods: rule }) =>
+      rule?.fallback === false && findPodExclusion(objects, rule, pod) === undefined,
+  );
 }
 
 /** Why a ClusterSPIFFEID does not select a pod. */

@@ -16,6 +16,8 @@ export interface Resource extends Source {
   readonly object: KubeObject;
   readonly fault?: string;
   readonly pods?: PodRule;
+  /** With a fault: the last valid rule that this server saw, whose entries stay. */
+  readonly formerPods?: PodRule | undefined;
   readonly entry?: z.output<typeof staticEntrySpec>;
   readonly federation?: {
     readonly relationship: FederationRelationship;

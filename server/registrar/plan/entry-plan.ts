@@ -55,7 +55,9 @@ function planWanted(
       reason: foreignReason(`entry ${stored.id}`, stored.origin?.owner),
     };
   }
-  const obstacle = findObstacle(situation, wanted);
+  const obstacle =
+    findObstacle(situation, wanted) ??
+    (stored === undefined ? findNarrower(situation, wanted) : undefined);
   if (obstacle !== undefined) return { action: 'blocked', entry: wanted, reason: obstacle };
   if (stored === undefined) return { action: 'create', entry: wanted, reason: 'it does not exist' };
   const origin = withLeavingNodes(wanted, stored, mayRemove);
@@ -88,7 +90,7 @@ function planUnwanted(
   if (entry.origin?.owner !== owner) return undefined;
   const reason = findReasonToKeep(situation, entry);
   if (reason !== undefined) return { action: 'keep', entry, reason };
-  return mayRemove(entry.id)
+  return isOfReplacedNode(situation, entry) || mayRemove(entry.id)
     ? { action: 'delete', entry, reason: 'nothing asks for it any more' }
     : undefined;
 }
@@ -98,11 +100,29 @@ function findReasonToKeep(situation: Situation, entry: RegistrationEntry): strin
   const cause = situation.model.findCause(entry);
   if (cause === undefined) return undefined;
   const { resource, subject } = cause;
-  const successor = situation.model.wishes
-    .ofSubject(subject)
-    .find(({ source }) => source === resource.source);
+  const wishes = situation.model.wishes.ofSubject(subject);
+  const successor = wishes.find(({ source }) => source === resource.source);
+  if (successor?.kind === 'needless') {
+    const isReplaced = wishes.some(
+      (wish) => wish.kind === 'wanted' && findObstacle(situation, wish.entry) === undefined,
+    );
+    return isReplaced ? undefined : 'what displaces this fallback cannot be stored';
+  }
   if (successor?.kind === 'refused') return successor.reason;
   return successor?.kind === 'wanted' ? findObstacle(situation, successor.entry) : resource.fault;
+}
+
+/** Rights go by SPIFFE ID. An account's entry would give all its containers an ID that somebody reserved for some. */
+function findNarrower({ entries }: Situation, wanted: WantedEntry): string | undefined {
+  const other = wanted.origin.nodes && entries.findClaim(wanted.spiffeId);
+  return other && `entry ${other.id} has this SPIFFE ID, and was made by hand or has privileges`;
+}
+
+/** The alias has the node's name, so the agent of the old node would get the identities of the new one. */
+function isOfReplacedNode({ model }: Situation, { origin }: RegistrationEntry): boolean {
+  return (
+    origin?.source.startsWith('Node/') === true && model.wishes.ofSubject(origin.source).length > 0
+  );
 }
 
 function findObstacle({ bundles }: Situation, { federatesWith }: WantedEntry): string | undefined {

@@ -8,6 +8,7 @@ export class StoredEntries {
   /** Each is called with the key of an entry that came, changed or went. */
   readonly listeners = new Set<(key: string) => void>();
   readonly #byKey = new Groups<RegistrationEntry>();
+  readonly #claims = new Groups<RegistrationEntry>();
 
   constructor(index: Pick<EntryIndex, 'values' | 'listen'>) {
     for (const entry of index.values()) this.#note('add', entry);
@@ -22,6 +23,12 @@ export class StoredEntries {
     return [...this.#byKey.of(key)];
   }
 
+  /** An entry of this SPIFFE ID that the registrar did not make, or that makes it an administrator or a CA. */
+  findClaim(spiffeId: string): RegistrationEntry | undefined {
+    const [first] = this.#claims.of(spiffeId);
+    return first;
+  }
+
   keys(): Iterable<string> {
     return this.#byKey.keys();
   }
@@ -29,6 +36,8 @@ export class StoredEntries {
   #note(verb: 'add' | 'delete', entry: RegistrationEntry): void {
     const key = keyOfEntry(entry);
     this.#byKey[verb](key, entry);
+    if (entry.origin === undefined || entry.admin || entry.downstream)
+      this.#claims[verb](entry.spiffeId, entry);
     for (const listener of this.listeners) listener(key);
   }
 }

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ruleOf, settingsOf, shopWorld } from '../../testkit/registrar.ts';
+
+const settings = settingsOf({ service_accounts: false });
+const fallback = ruleOf('fallback', 'fallback', { fallback: true });
+
+for (const fault of [{ federatesWith: ['no.test'] }, { dnsNameTemplates: ['a b'] }]) {
+  test(`a pod keeps its fallback until a resource with ${JSON.stringify(fault)} is mended`, async (t) => {
+    const { put, start, settle } = shopWorld(t);
+    put(fallback);
+    const server = await start({ settings });
+    put(ruleOf('own', 'own', fault));
+    await settle();
+    assert.deepEqual(server.heldBy('n1'), ['/fallback']);
+    put(ruleOf('own', 'own'));
+    await settle();
+    await settle();
+    assert.deepEqual(server.heldBy('n1'), ['/own']);
+  });
+}
+
+test('a typo in a resource gives its pods no fallback, but its deletion does', async (t) => {
+  const { put, remove, start, settle } = shopWorld(t);
+  put(fallback, ruleOf('own', 'own'));
+  const server = await start({ settings });
+  put(ruleOf('own', '{{ if }}'));
+  await settle();
+  assert.deepEqual(server.heldBy('n1'), ['/own']);
+  remove('ClusterSPIFFEID', 'own');
+  await settle();
+  await settle();
+  assert.deepEqual(server.heldBy('n1'), ['/fallback']);
+});
