@@ -92,13 +92,15 @@ root_box() {
 
 root_kubectl() {
   install -D -m 755 "$bin/kubectl" "$1/bin/kubectl"
+  # The build of conda-forge needs no library, but the loader.
+  install -D -m 755 /lib64/ld-linux-x86-64.so.2 "$1/lib64/ld-linux-x86-64.so.2"
 }
 
 for name in "$@"; do
   case $name in
     pause) archive pause '' from_files pause registry.k8s.io/pause:3.10 '["/pause"]' ;;
     box) archive box '' from_files box localhost/testbed/box:1 '["/bin/sh"]' ;;
-    kubectl) archive kubectl "$(basename "$bin" | cksum | cut -d' ' -f1)" from_files kubectl localhost/kubectl:test '["/bin/kubectl"]' ;;
+    kubectl) archive kubectl "$({ basename "$bin" && declare -f root_kubectl; } | cksum | cut -d' ' -f1)" from_files kubectl localhost/kubectl:test '["/bin/kubectl"]' ;;
     sigil)
       archive sigil "$(tree_key)" from_engine sigil \
         localhost/sigil-server:test=SIGIL_SERVER_IMAGE localhost/sigil-agent:test=SIGIL_AGENT_IMAGE localhost/sigil:test=SIGIL_AGENT_IMAGE
