@@ -69,6 +69,7 @@ export const restoreCommand = defineCommand({
       );
     }
     io.stderr.write('Bans, evictions and changes of entries since then are undone.\n');
+    io.stderr.write('An authority that was revoked since then is trusted again.\n');
     return exitCodes.ok;
   },
 });

@@ -9,6 +9,7 @@ import { intFlag, stringFlag, type Flags, type FlagValues } from '../../common/c
 import type { FaultReport } from '../../common/config/config-error.ts';
 import { preparePlugins, type PreparedPlugins } from '../catalog/catalog.ts';
 import { readServerConfig, type ServerConfig } from '../config.ts';
+import { requireKnownClusters } from '../registrar/known-clusters.ts';
 
 /** The flags of `run` and `validate`, named as SPIRE names them. */
 export const configFlags = {
@@ -24,12 +25,14 @@ export const configFlags = {
  * Reads the configuration that the flags point to, lets them win over it, and checks the plugins
  * without starting one. Throws CONFIG_INVALID with every fault of both.
  */
-export function loadConfig(
+export async function loadConfig(
   flags: FlagValues<typeof configFlags>,
   io: CliIo,
 ): Promise<Checked<ServerConfig, PreparedPlugins>> {
   const read = (report: FaultReport) => readServerConfig(optionsOf(flags, io), report);
-  return checkConfig(flags.config, read, preparePlugins);
+  const checked = await checkConfig(flags.config, read, preparePlugins);
+  requireKnownClusters(checked.config.registration, checked.config.plugins, flags.config);
+  return checked;
 }
 
 /** The file that the flags name, and the keys that they set. */
