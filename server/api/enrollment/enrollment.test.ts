@@ -83,6 +83,7 @@ test('ENR-3 an enrollment token is no credential for any method of agents', asyn
   assert.deepEqual(denied.sort(), [
     'BatchNewWITSVID',
     'BatchNewX509SVID',
+    'ExplainOwnPod',
     'GetAuthorizedEntries',
     'GetFederatedBundle',
     'NewJWTSVID',
