@@ -13,6 +13,7 @@ import { readConfig } from '../common/config/load-config.ts';
 import { decodePlugins } from '../common/config/plugins.ts';
 import { findBuiltIn as findServerPlugin } from '../server/catalog/built-ins.ts';
 import { loadCommands as loadServerCommands } from '../server/cli/commands.ts';
+import { entriesFromYaml } from '../server/cli/entry-yaml.ts';
 import { serverFileSchema } from '../server/config-schema.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -123,6 +124,12 @@ test('every configuration is accepted by the schema of its program or plugin', a
       decode(dataOf(block), (await load!()).config, { source });
     }
     report.end();
+  }
+});
+
+test('the sample file of entries is one that entry apply reads', async () => {
+  for (const { file, text } of find(/^```yaml\n(entries:[^]*?)^```$/gm)) {
+    assert.equal((await entriesFromYaml(text, file)).length, 1);
   }
 });
 
