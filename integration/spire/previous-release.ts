@@ -6,10 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Programs } from '../local/harness/programs.ts';
 import { projectRoot } from '../local/harness/workspace.ts';
 
-/**
- * What stands in for the previous release until there is one: an earlier commit of this repository with
- * an earlier schema. Pin the tag's commit here with each release.
- */
+/** The last release. Pin its commit and schema here with each release. */
 export const previous = JSON.parse(
   readFileSync(new URL('previous-release.json', import.meta.url), 'utf8'),
 ) as { readonly commit: string; readonly schemaVersion: number };
@@ -54,12 +51,13 @@ function linkModules(folder: string): void {
   renameSync(link, join(folder, 'node_modules'));
 }
 
-/** What was tested would be neither release, were its libraries others. */
+/** The release must find each of its libraries in its own version; newer libraries do it no harm. */
 function assertSameDependencies(folder: string): void {
   const dependencies = (root: string) =>
-    (JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { dependencies: unknown })
+    (JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { dependencies: object })
       .dependencies;
-  if (isDeepStrictEqual(dependencies(folder), dependencies(projectRoot))) return;
+  const today = dependencies(projectRoot);
+  if (isDeepStrictEqual({ ...today, ...dependencies(folder) }, today)) return;
   throw new Error(
     `the previous release, commit ${previous.commit}, has other dependencies: pin a later one, or install its own`,
   );
