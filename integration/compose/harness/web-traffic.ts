@@ -6,6 +6,9 @@ interface WebReport {
   readonly failures: readonly string[];
 }
 
+/** A busy machine asks less often, so it asks for longer. */
+const leastRequests = 100;
+
 /** Asks a page; the whole answer. */
 export async function ask(url: string): Promise<{ status: number; body: string }> {
   const response = await fetch(url, {
@@ -43,7 +46,7 @@ export class WebTraffic {
   }
 
   async #run(intervalMs: number): Promise<void> {
-    while (!this.#ending.signal.aborted) {
+    while (!this.#ending.signal.aborted || this.#requests <= leastRequests) {
       const one = this.#send();
       this.#inFlight.add(one);
       void one.finally(() => this.#inFlight.delete(one));

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { appendFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually, when } from '../../local/harness/poll.ts';
@@ -127,9 +128,14 @@ test(
   { skip: control === undefined ? 'the engine is not ours to restart' : false },
   async () => {
     const run = (action: string) => execFileSync(control ?? '', [action], { stdio: 'ignore' });
+    // The daemon is the DNS server too, and denies every name for a moment when it returns.
+    const container = await mesh.compose(['ps', '--quiet', 'frontend']);
+    const hosts = await docker(['inspect', '--format', '{{.HostsPath}}', container]);
+    appendFileSync(hosts, `${await mesh.addressOf('backend')} backend\n`);
     const traffic = new WebTraffic(frontend);
     run('stop');
-    await sleep(3_000);
+    // Longer than Envoy keeps a name, so that it always asks meanwhile.
+    await sleep(6_000);
     run('start');
     await eventually('the daemon answers', async () =>
       when((await tryDocker(['version'])).code === 0),
