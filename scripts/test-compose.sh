@@ -6,10 +6,14 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 if [ "${1:-}" = --inside ]; then
   shift
-  images=$(mktemp)
-  trap 'rm -f "$images"' EXIT
+  folder=$(mktemp -d)
+  images=$folder/images.env
+  trap 'rm -rf "$folder"' EXIT
   bash scripts/build-images.sh sigil envoy postgres prometheus >"$images"
-  export SIGIL_IMAGES="$images"
+  # The tests of alert rules and dashboards need promtool, which Prometheus' image has.
+  docker run --rm --entrypoint cat "$(sed -n 's/^SIGIL_PROMETHEUS_IMAGE=//p' "$images")" /bin/promtool >"$folder/promtool"
+  chmod +x "$folder/promtool"
+  export SIGIL_IMAGES="$images" PATH="$PATH:$folder"
   if [ $# -gt 0 ]; then
     bash scripts/test.sh "$@"
   else
