@@ -1,7 +1,7 @@
 # One node, to try things out: images sigil-server:dev and sigil-agent:dev that were loaded into the node, no volume to provision,
 # debug logs. Identities do not outlive the server's pod. Over an installed base, first:
 #
-#   kubectl -n sigil delete statefulset sigil-server --cascade=orphan
+#   kubectl -n sigil delete statefulset sigil-server --cascade=foreground
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [../../base]

@@ -3,9 +3,9 @@
 #   kubectl -n sigil create secret generic sigil-database \
 #     --from-literal=connection_string='host=… dbname=sigil user=sigil password=… sslmode=verify-full'
 #
-# and over an installed base, whose pods run on meanwhile, delete what cannot be changed:
+# and over an installed base, whose agents serve on meanwhile, delete what cannot be changed:
 #
-#   kubectl -n sigil delete statefulset sigil-server --cascade=orphan
+#   kubectl -n sigil delete statefulset sigil-server --cascade=foreground
 #
 # The text stands between double quotes in the configuration: no " and no \ in the password.
 apiVersion: kustomize.config.k8s.io/v1beta1
