@@ -1,5 +1,6 @@
 // Holds every link, path, command, configuration and metric of the manual to the code.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
@@ -125,6 +126,22 @@ test('every configuration is accepted by the schema of its program or plugin', a
     }
     report.end();
   }
+});
+
+test('every block of commands parses, and names only services, profiles and variables that Compose has', () => {
+  for (const { text } of find(/^ *```sh\n([^]*?)^ *```$/gm))
+    execFileSync('bash', ['-n'], { input: text });
+  const compose = read('docker-compose.yml');
+  const page = ['docs/local-development.md'];
+  const expected = [
+    ...find(/docker compose (?:exec|up|restart) (\w+)/g, page).map(({ text }) => `\n  ${text}:`),
+    ...find(/--profile (\w+)/g, page).map(({ text }) => `profiles: [${text}]`),
+    ...find(/\b(SIGIL_\w+)/g, page).map(({ text }) => `\${${text}`),
+  ];
+  assert.deepEqual(
+    expected.filter((text) => !compose.includes(text)),
+    [],
+  );
 });
 
 test('the sample file of entries is one that entry apply reads', async () => {
