@@ -80,8 +80,8 @@ test("every image has a version, Sigil's that of this tree, and none comes from 
   const images = named.map(([, name = '', tag = '']) => `${name}:${tag}`);
   const official = /^(docker\.io\/(library|envoyproxy)|registry\.k8s\.io)\/[a-z]+:v?\d/;
   const own = [
-    ...['server', 'agent'].map((program) => `sigil.invalid/sigil-${program}:${version}`),
-    ...['server', 'agent'].map((program) => `sigil-${program}:dev`),
+    ...['agent', 'server'].map((program) => `sigil.invalid/sigil-${program}:${version}`),
+    ...['agent', 'server'].map((program) => `sigil-${program}:dev`),
   ];
   assert.deepEqual(
     images.filter((image) => !official.test(image)),

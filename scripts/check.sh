@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # One command for everything a machine can check without running the product: format, types,
-# lint, unused exports, direction rules, generated code. Fails at the first kind of fault; run from anywhere.
+# lint, unused exports, direction rules, generated code, the chart. Fails at the first kind of fault; run from anywhere.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export PATH="$PWD/node_modules/.bin:$PATH"
@@ -33,3 +33,10 @@ depcruise-fmt --exit-code --output-type err-long "$cruised"
 
 step 'generated code'
 bash scripts/generate-proto.sh --check
+
+step chart
+node scripts/generate-manifests.ts --check
+helm=$(bash scripts/setup-helm.sh)
+for values in manifests/chart/values.yaml manifests/chart/values/*.yaml; do
+  "$helm" lint --strict --quiet manifests/chart --values "$values"
+done

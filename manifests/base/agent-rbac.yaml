@@ -1,3 +1,4 @@
+# Generated from manifests/chart by `npm run generate:manifests`.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -20,4 +21,4 @@ metadata:
   name: sigil-agent
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: sigil-agent }
 subjects:
-  - { kind: ServiceAccount, name: sigil-agent, namespace: sigil }
+  - { kind: ServiceAccount, name: sigil-agent, namespace: 'sigil' }

@@ -1,3 +1,4 @@
+# Generated from manifests/chart by `npm run generate:manifests`.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -11,22 +12,39 @@ spec:
     rollingUpdate: { maxUnavailable: 10%, maxSurge: 0 }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: sigil-agent }
-      annotations: { kubectl.kubernetes.io/default-container: sigil-agent }
+      labels:
+        app.kubernetes.io/name: sigil-agent
+      annotations:
+        kubectl.kubernetes.io/default-container: sigil-agent
     spec:
       serviceAccountName: sigil-agent
       # Without it every caller shows PID 0 and is refused.
       hostPID: true
-      priorityClassName: system-node-critical
       terminationGracePeriodSeconds: 10
-      tolerations:
-        - { operator: Exists }
+      priorityClassName: system-node-critical
       securityContext:
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
+      tolerations:
+        - operator: Exists
       containers:
         - name: sigil-agent
           image: sigil-agent
           imagePullPolicy: IfNotPresent
+          resources:
+            limits:
+              memory: 768Mi
+            requests:
+              cpu: 50m
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+            runAsGroup: 0
+            runAsUser: 0
           command: [sigil-agent]
           args: [run, -config, /etc/sigil/agent.conf, -expandEnv]
           envFrom:
@@ -54,16 +72,6 @@ spec:
           readinessProbe:
             httpGet: { path: /ready, port: health }
             periodSeconds: 5
-          resources:
-            requests: { cpu: 50m, memory: 128Mi }
-            limits: { memory: 768Mi }
-          securityContext:
-            # To look at the cgroups of other users' processes; no capability is needed for that.
-            runAsUser: 0
-            runAsGroup: 0
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: config, mountPath: /etc/sigil, readOnly: true }
             - { name: bundle, mountPath: /run/sigil/bundle, readOnly: true }
@@ -78,6 +86,21 @@ spec:
         - name: kubelet-certificate
           image: sigil-agent
           imagePullPolicy: IfNotPresent
+          resources:
+            limits:
+              memory: 16Mi
+            requests:
+              cpu: 1m
+              memory: 4Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+            runAsGroup: 65532
+            runAsNonRoot: true
+            runAsUser: 65532
           command: [sh, -c]
           args:
             - |
@@ -88,16 +111,6 @@ spec:
                 fi
                 sleep 5
               done
-          resources:
-            requests: { cpu: 1m, memory: 4Mi }
-            limits: { memory: 16Mi }
-          securityContext:
-            runAsNonRoot: true
-            runAsUser: 65532
-            runAsGroup: 65532
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: kubelet-pki, mountPath: /pki, readOnly: true }
             - { name: kubelet-certificate, mountPath: /run/sigil/kubelet }

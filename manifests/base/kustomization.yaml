@@ -1,20 +1,22 @@
+# An overlay changes sigil-settings with `behavior: merge`. REGISTRY is where the images were pushed, with ../registry as a component.
+
+# Generated from manifests/chart by `npm run generate:manifests`.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: sigil
 resources:
   - namespace.yaml
+  - network-policy.yaml
   - quota.yaml
-  - server-rbac.yaml
-  - registration-rbac.yaml
-  - crds/clusterspiffeids.yaml
-  - crds/clusterstaticentries.yaml
-  - crds/clusterfederatedtrustdomains.yaml
   - server.yaml
   - agent-rbac.yaml
+  - server-rbac.yaml
+  - crds/clusterfederatedtrustdomains.yaml
+  - crds/clusterspiffeids.yaml
+  - crds/clusterstaticentries.yaml
+  - registration-rbac.yaml
   - agent.yaml
-  - network-policy.yaml
 configMapGenerator:
-  # What an overlay changes, with `behavior: merge`.
   - name: sigil-settings
     literals:
       - TRUST_DOMAIN=example.org
@@ -22,20 +24,20 @@ configMapGenerator:
       - SERVER_ADDRESS=sigil-server.sigil.svc
       - DATABASE_TYPE=sqlite3
       - DATABASE=/var/lib/sigil/datastore.sqlite3
-      # Where the images were pushed, with ../registry as a component.
       - REGISTRY=sigil.invalid
   - name: sigil-server
-    files: [server.conf]
+    files:
+      - server.conf
   - name: sigil-agent
-    files: [agent.conf]
-# Nobody publishes these. scripts/load-images.sh builds them and brings them to nodes or to a registry; a name below "invalid" is
-# never anybody's, so a node without them pulls nothing.
+    files:
+      - agent.conf
 images:
-  - name: sigil-server
-    newName: sigil.invalid/sigil-server
-    newTag: 0.1.0
   - name: sigil-agent
     newName: sigil.invalid/sigil-agent
     newTag: 0.1.0
+  - name: sigil-server
+    newName: sigil.invalid/sigil-server
+    newTag: 0.1.0
 labels:
-  - pairs: { app.kubernetes.io/part-of: sigil }
+  - pairs:
+      app.kubernetes.io/part-of: sigil

@@ -1,9 +1,10 @@
+# Generated from manifests/chart by `npm run generate:manifests`.
 # The agent looks at the processes of its node (hostPID) and puts its socket there (hostPath), which only
 # "privileged" admits. Workloads that get the socket from the CSI driver run at every level.
 apiVersion: v1
 kind: Namespace
 metadata:
-  name: sigil
+  name: 'sigil'
   labels:
     pod-security.kubernetes.io/enforce: privileged
     pod-security.kubernetes.io/warn: privileged

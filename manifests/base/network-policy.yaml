@@ -1,3 +1,4 @@
+# Generated from manifests/chart by `npm run generate:manifests`.
 # Nobody but agents of the cluster may connect to the server, and nobody at all to the agents. Probes come from
 # the node, which policies do not hold up. Agents of other clusters and federation need a rule of their own.
 apiVersion: networking.k8s.io/v1

@@ -1,3 +1,4 @@
+# Generated from manifests/chart by `npm run generate:manifests`.
 # GKE and others admit pods of these priorities only in namespaces with a quota that names them.
 apiVersion: v1
 kind: ResourceQuota
@@ -27,5 +28,5 @@ metadata:
   name: sigil-quota
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: sigil-quota }
 subjects:
-  - { kind: ServiceAccount, name: sigil-agent, namespace: sigil }
-  - { kind: ServiceAccount, name: sigil-server, namespace: sigil }
+  - { kind: ServiceAccount, name: sigil-agent, namespace: 'sigil' }
+  - { kind: ServiceAccount, name: sigil-server, namespace: 'sigil' }

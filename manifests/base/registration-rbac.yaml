@@ -1,3 +1,4 @@
+# Generated from manifests/chart by `npm run generate:manifests`.
 # Registration (docs/registration.md) reads which pods run where, and reports on its resources.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -27,4 +28,4 @@ metadata:
   name: sigil-registrar
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: sigil-registrar }
 subjects:
-  - { kind: ServiceAccount, name: sigil-server, namespace: sigil }
+  - { kind: ServiceAccount, name: sigil-server, namespace: 'sigil' }

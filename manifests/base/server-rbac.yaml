@@ -1,7 +1,13 @@
+# Generated from manifests/chart by `npm run generate:manifests`.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: sigil-server
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: sigil-bundle
 ---
 # Asks the API server whether an agent's token is good, and for the agent's node.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -22,7 +28,7 @@ metadata:
   name: sigil-server
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: sigil-server }
 subjects:
-  - { kind: ServiceAccount, name: sigil-server, namespace: sigil }
+  - { kind: ServiceAccount, name: sigil-server, namespace: 'sigil' }
 ---
 # Reads the agent's pod, and keeps the trust bundle in one ConfigMap, which is made here so that the right
 # to create any need not be given.
@@ -45,9 +51,4 @@ metadata:
   name: sigil-server
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: sigil-server }
 subjects:
-  - { kind: ServiceAccount, name: sigil-server, namespace: sigil }
----
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: sigil-bundle
+  - { kind: ServiceAccount, name: sigil-server, namespace: 'sigil' }

@@ -1,12 +1,4 @@
-apiVersion: v1
-kind: Service
-metadata:
-  name: sigil-server
-spec:
-  selector: { app.kubernetes.io/name: sigil-server }
-  ports:
-    - { name: grpc, port: 8081, targetPort: grpc }
----
+# Generated from manifests/chart by `npm run generate:manifests`.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -17,33 +9,56 @@ spec:
   selector:
     matchLabels: { app.kubernetes.io/name: sigil-server }
 ---
+apiVersion: v1
+kind: Service
+metadata:
+  name: sigil-server
+spec:
+  selector: { app.kubernetes.io/name: sigil-server }
+  ports:
+    - { name: grpc, port: 8081, targetPort: grpc }
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: sigil-server
 spec:
   serviceName: sigil-server
-  # SQLite and keys on disk belong to one server; overlays/ha has more.
+  # SQLite belongs to one server.
   replicas: 1
   selector:
     matchLabels: { app.kubernetes.io/name: sigil-server }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: sigil-server }
+      labels:
+        app.kubernetes.io/name: sigil-server
     spec:
       serviceAccountName: sigil-server
       priorityClassName: system-cluster-critical
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: sigil-server
           image: sigil-server
           imagePullPolicy: IfNotPresent
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 100m
+              memory: 192Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
           command: [sigil-server]
           args: [run, -config, /etc/sigil/server.conf, -expandEnv]
           envFrom:
@@ -62,13 +77,6 @@ spec:
           readinessProbe:
             httpGet: { path: /ready, port: health }
             periodSeconds: 5
-          resources:
-            requests: { cpu: 100m, memory: 192Mi }
-            limits: { memory: 1Gi }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: config, mountPath: /etc/sigil, readOnly: true }
             - { name: data, mountPath: /var/lib/sigil }

@@ -1,3 +1,4 @@
+# Generated from manifests/chart by `npm run generate:manifests`.
 # The fields are those of spire-controller-manager; the conditions and the validation rules are Sigil's.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

@@ -1,3 +1,4 @@
+# Generated from manifests/chart by `npm run generate:manifests`.
 apiVersion: v1
 kind: whatever the target says
 metadata:

@@ -1,9 +1,12 @@
+# Generated from manifests/chart by `npm run generate:manifests`.
 # Whoever may create pods in a namespace may use any service account there. Here only the controllers of Kubernetes may use those of
 # Sigil, each for its one workload, only kubelets get their tokens, and nobody puts a container of their own beside a running one.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: sigil-pods
+  labels:
+    app.kubernetes.io/part-of: sigil
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -12,8 +15,7 @@ spec:
   matchConditions:
     - name: uses-an-account-of-sigil
       expression: >-
-        has(object.spec.serviceAccountName) && object.spec.serviceAccountName in ['sigil-agent', 'sigil-server',
-        'sigil-profile']
+        has(object.spec.serviceAccountName) && object.spec.serviceAccountName in ['sigil-agent', 'sigil-server', 'sigil-profile']
   variables:
     # Workload and account have the same name.
     - name: account
@@ -22,8 +24,7 @@ spec:
       expression: "{'sigil-agent': 'DaemonSet', 'sigil-server': 'StatefulSet', 'sigil-profile': 'Job'}[variables.account]"
     - name: controller
       expression: >-
-        {'DaemonSet': 'daemon-set-controller', 'StatefulSet': 'statefulset-controller', 'Job':
-        'job-controller'}[variables.kind]
+        {'DaemonSet': 'daemon-set-controller', 'StatefulSet': 'statefulset-controller', 'Job': 'job-controller'}[variables.kind]
   validations:
     - expression: >-
         request.userInfo.username in ['system:serviceaccount:kube-system:' + variables.controller,
@@ -31,17 +32,18 @@ spec:
       messageExpression: >-
         'only the ' + variables.kind + ' controller creates pods under the service account ' + variables.account
     - expression: >-
-        has(object.metadata.ownerReferences) && object.metadata.ownerReferences.exists_one(owner,
-        has(owner.controller) && owner.controller && owner.kind == variables.kind && owner.name == variables.account &&
+        has(object.metadata.ownerReferences) && object.metadata.ownerReferences.exists_one(owner, has(owner.controller) &&
+        owner.controller && owner.kind == variables.kind && owner.name == variables.account &&
         owner.apiVersion.startsWith(variables.kind == 'Job' ? 'batch/' : 'apps/'))
       messageExpression: >-
-        'pods under the service account ' + variables.account + ' belong to the ' + variables.kind + ' ' +
-        variables.account
+        'pods under the service account ' + variables.account + ' belong to the ' + variables.kind + ' ' + variables.account
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: sigil-tokens
+  labels:
+    app.kubernetes.io/part-of: sigil
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -63,6 +65,8 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: sigil-containers
+  labels:
+    app.kubernetes.io/part-of: sigil
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -76,8 +80,7 @@ spec:
   matchConditions:
     - name: of-an-account-of-sigil
       expression: >-
-        has(object.spec.serviceAccountName) && object.spec.serviceAccountName in ['sigil-agent', 'sigil-server',
-        'sigil-profile']
+        has(object.spec.serviceAccountName) && object.spec.serviceAccountName in ['sigil-agent', 'sigil-server', 'sigil-profile']
   validations:
     - expression: 'false'
       message: no container is added to a running pod of Sigil
@@ -86,31 +89,37 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: sigil-pods
+  labels:
+    app.kubernetes.io/part-of: sigil
 spec:
   policyName: sigil-pods
   validationActions: [Deny]
   matchResources:
     namespaceSelector:
-      matchLabels: { kubernetes.io/metadata.name: sigil }
+      matchLabels: { kubernetes.io/metadata.name: 'sigil' }
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: sigil-tokens
+  labels:
+    app.kubernetes.io/part-of: sigil
 spec:
   policyName: sigil-tokens
   validationActions: [Deny]
   matchResources:
     namespaceSelector:
-      matchLabels: { kubernetes.io/metadata.name: sigil }
+      matchLabels: { kubernetes.io/metadata.name: 'sigil' }
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: sigil-containers
+  labels:
+    app.kubernetes.io/part-of: sigil
 spec:
   policyName: sigil-containers
   validationActions: [Deny]
   matchResources:
     namespaceSelector:
-      matchLabels: { kubernetes.io/metadata.name: sigil }
+      matchLabels: { kubernetes.io/metadata.name: 'sigil' }

@@ -10,33 +10,40 @@
 #   kubectl -n sigil exec -it sigil-server-0 -- sigil-server enrollment profile bind -name agents
 #
 # Back to ../../base: docs/enrollment.md, "Back to manifests/base".
+
+# Generated from manifests/chart by `npm run generate:manifests`.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../../base
+  - profile-job.yaml
   - reviewer-rbac.yaml
   - admission.yaml
-  - profile-job.yaml
 configMapGenerator:
   - name: sigil-server
     namespace: sigil
     behavior: replace
-    files: [server.conf]
+    files:
+      - server.conf
 images:
-  - { name: kubectl, newName: registry.k8s.io/kubectl, newTag: v1.36.1 }
+  - name: kubectl
+    newName: registry.k8s.io/kubectl
+    newTag: v1.36.1
 patches:
-  - target: { kind: StatefulSet, name: sigil-server }
-    patch: |
-      - { op: add, path: /spec/template/spec/containers/0/ports/-, value: { name: fleet, containerPort: 8083 } }
-      - op: add
-        path: /spec/template/spec/containers/0/volumeMounts/-
-        value: { name: pepper, mountPath: /run/sigil/pepper, readOnly: true }
-      - op: add
-        path: /spec/template/spec/volumes/-
-        value: { name: pepper, secret: { secretName: sigil-pepper, defaultMode: 0440 } }
-  - target: { kind: Service, name: sigil-server }
-    patch: |
-      - { op: add, path: /spec/ports/-, value: { name: fleet, port: 8083, targetPort: fleet } }
-  - target: { kind: NetworkPolicy, name: sigil-server }
+  - target:
+      kind: NetworkPolicy
+      name: sigil-server
     patch: |
       - { op: add, path: /spec/ingress/0/ports/-, value: { port: fleet } }
+  - target:
+      kind: Service
+      name: sigil-server
+    patch: |
+      - { op: add, path: /spec/ports/-, value: { name: fleet, port: 8083, targetPort: fleet } }
+  - target:
+      kind: StatefulSet
+      name: sigil-server
+    patch: |
+      - { op: add, path: /spec/template/spec/containers/0/ports/-, value: { name: fleet, containerPort: 8083 } }
+      - { op: add, path: /spec/template/spec/containers/0/volumeMounts/-, value: { name: pepper, mountPath: /run/sigil/pepper, readOnly: true } }
+      - { op: add, path: /spec/template/spec/volumes/-, value: { name: pepper, secret: { secretName: sigil-pepper, defaultMode: 288 } } }

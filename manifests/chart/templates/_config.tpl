@@ -1,0 +1,38 @@
+{{/* The variables of both configurations. */}}
+{{- define "sigil.settings" -}}
+TRUST_DOMAIN: {{ quote .Values.trustDomain }}
+CLUSTER_NAME: {{ quote .Values.clusterName }}
+SERVER_ADDRESS: {{ .Values.agent.serverAddress | default (printf "sigil-server.%s.svc" .Release.Namespace) | quote }}
+DATABASE_TYPE: {{ empty .Values.postgres.secret | ternary "sqlite3" "postgres" }}
+DATABASE: /var/lib/sigil/datastore.sqlite3
+{{- end }}
+
+{{/* (list ROOT PROGRAM) */}}
+{{- define "sigil.config" }}
+{{- tpl ((first .).Files.Get (printf "files/%s.conf" (last .))) (first .) | trim }}
+{{- end }}
+
+{{/* (list ROOT PROGRAM): replaces the pods when their configuration changes. */}}
+{{- define "sigil.checksum" }}
+{{- print (include "sigil.settings" (first .)) (include "sigil.config" .) | sha256sum }}
+{{- end }}
+
+{{/* The block of a cluster, from its settings. */}}
+{{- define "sigil.registration" -}}
+{ {{- range $key, $value := . }}
+      {{ $key }} = {{ toRawJson $value }}
+{{- end }}{{ if . }}
+    {{ end -}} }
+{{- end }}
+
+{{- define "sigil.telemetry" }}
+{{- if .Values.metrics.enabled }}
+
+telemetry {
+  Prometheus {
+    host = "0.0.0.0"
+    port = 9988
+  }
+}
+{{- end }}
+{{- end }}

@@ -1,0 +1,57 @@
+{{/* For the metadata of any object. More labels may follow it. */}}
+{{- define "sigil.labels" -}}
+labels:
+  {{- merge (dict "app.kubernetes.io/part-of" "sigil") .Values.commonLabels | toYaml | nindent 2 }}
+{{- end }}
+
+{{- define "sigil.namespaced" -}}
+namespace: {{ quote .Release.Namespace }}
+{{ include "sigil.labels" . }}
+{{- end }}
+
+{{/* (list ROOT IMAGE). An image without a registry of its own is Sigil's. */}}
+{{- define "sigil.image" }}
+{{- $root := first . }}{{ $image := last . }}{{ $all := $root.Values.image }}
+{{- $registry := empty $image.registry | ternary $all.registry ($all.mirror | default $image.registry) }}
+{{- with $registry }}{{ . }}/{{ end }}{{ $image.repository }}:{{ coalesce $image.tag $all.tag $root.Chart.AppVersion }}
+{{- with $image.digest }}@{{ . }}{{ end }}
+{{- end }}
+
+{{/* (list ROOT COMPONENT): image, resources and security context. */}}
+{{- define "sigil.container" }}
+{{- $root := first . }}{{ $component := last . -}}
+image: {{ include "sigil.image" (list $root $component.image) }}
+{{- if not $component.image.registry }}
+imagePullPolicy: {{ $root.Values.image.pullPolicy }}
+{{- end }}
+{{- with pick $component "resources" "securityContext" }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{/* (list ROOT COMPONENT NAME ANNOTATIONS) */}}
+{{- define "sigil.podMetadata" }}
+{{- $root := first . }}{{ $component := index . 1 -}}
+labels:
+  {{- merge (dict "app.kubernetes.io/name" (index . 2)) ($component.podLabels | default dict) $root.Values.commonLabels | toYaml | nindent 2 }}
+{{- with merge (index . 3) ($component.podAnnotations | default dict) }}
+annotations: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/* (list ROOT COMPONENT ["node"]): placement, pull secrets and security context. "node" is for pods that write to their node. */}}
+{{- define "sigil.pod" }}
+{{- $root := first . }}{{ $component := index . 1 }}
+{{- $context := deepCopy ($component.podSecurityContext | default dict) }}
+{{- if and $root.Values.openshift (has "node" (slice . 2)) }}
+{{- $context = merge $context (dict "seLinuxOptions" (dict "type" "spc_t")) }}
+{{- else if $root.Values.openshift }}
+{{- $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}
+{{- end }}
+{{- $secrets := list }}
+{{- range $root.Values.image.pullSecrets }}{{ $secrets = append $secrets (dict "name" .) }}{{ end }}
+{{- $spec := pick $component "priorityClassName" "nodeSelector" "affinity" "tolerations" "topologySpreadConstraints" }}
+{{- $spec = set (set $spec "securityContext" $context) "imagePullSecrets" $secrets }}
+{{- range $key, $value := $spec }}{{ if not $value }}{{ $_ := unset $spec $key }}{{ end }}{{ end }}
+{{- with $spec }}{{ toYaml . }}{{ end }}
+{{- end }}

@@ -1,0 +1,18 @@
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: sigil-settings
+  {{- include "sigil.namespaced" . | nindent 2 }}
+data:
+  {{- include "sigil.settings" . | nindent 2 }}
+{{- range .Values.server.enabled | ternary (list "server" "agent") (list "agent") }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: sigil-{{ . }}
+  {{- include "sigil.namespaced" $ | nindent 2 }}
+data:
+  {{ . }}.conf: |
+    {{- include "sigil.config" (list $ .) | nindent 4 }}
+{{- end }}

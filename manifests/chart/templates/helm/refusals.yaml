@@ -1,0 +1,29 @@
+{{- /* Rules between values, which the schema could not explain. */}}
+{{- with .Values }}
+{{- if and .ha.enabled (not .postgres.secret) }}
+{{- fail "ha.enabled: needs postgres.secret, because SQLite serves one server" }}
+{{- end }}
+{{- if not (or .server.enabled .agent.serverAddress) }}
+{{- fail "agent.serverAddress: is required when server.enabled is false" }}
+{{- end }}
+{{- if and .metrics.podMonitor.enabled (not .metrics.enabled) }}
+{{- fail "metrics.podMonitor.enabled: needs metrics.enabled" }}
+{{- end }}
+{{- if hasKey .clusters .clusterName }}
+{{- fail (printf "clusters.%s: must differ from clusterName" .clusterName) }}
+{{- end }}
+{{- if and .clusters .networkPolicy.enabled (not .networkPolicy.agentsFrom) }}
+{{- fail "clusters: needs networkPolicy.agentsFrom, or their agents cannot connect" }}
+{{- end }}
+{{- $distinct := .registration.settings.account_id_template | default "" | contains ".ClusterName" }}
+{{- if and .clusters .registration.enabled (dig "service_accounts" true .registration.settings) (not (or $distinct .registration.sharedIdentities)) }}
+{{- fail "clusters: needs .ClusterName in registration.settings.account_id_template, or registration.sharedIdentities" }}
+{{- end }}
+{{- end }}
+
+{{- /* Kubernetes would refuse this too, but after the agents were changed. */}}
+{{- with and .Values.server.enabled (lookup "apps/v1" "StatefulSet" .Release.Namespace "sigil-server") }}
+{{- if or (ne (eq .spec.podManagementPolicy "Parallel") $.Values.ha.enabled) (eq (empty .spec.volumeClaimTemplates) $.Values.server.persistence.enabled) }}
+{{- fail (printf "ha.enabled, server.persistence.enabled: cannot change in place. First: kubectl -n %s delete statefulset sigil-server --cascade=foreground" $.Release.Namespace) }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,148 @@
+{{- $server := .Values.server }}
+{{- if $server.enabled }}
+apiVersion: v1
+kind: Service
+metadata:
+  name: sigil-server
+  {{- include "sigil.namespaced" . | nindent 2 }}
+  {{- with $server.service.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
+spec:
+  {{- if ne $server.service.type "ClusterIP" }}
+  type: {{ $server.service.type }}
+  {{- end }}
+  selector: { app.kubernetes.io/name: sigil-server }
+  ports:
+    - { name: grpc, port: 8081, targetPort: grpc }
+    {{- if .Values.hardened.enabled }}
+    - { name: fleet, port: 8083, targetPort: fleet }
+    {{- end }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: sigil-server
+  {{- include "sigil.namespaced" . | nindent 2 }}
+spec:
+  # With one server a drain may move it: agents and sidecars keep working meanwhile.
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: sigil-server }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: sigil-server
+  {{- include "sigil.namespaced" . | nindent 2 }}
+spec:
+  serviceName: sigil-server
+  {{- if .Values.ha.enabled }}
+  replicas: {{ .Values.ha.replicas }}
+  podManagementPolicy: Parallel
+  {{- else }}
+  # SQLite belongs to one server.
+  replicas: 1
+  {{- end }}
+  selector:
+    matchLabels: { app.kubernetes.io/name: sigil-server }
+  template:
+    metadata:
+      {{- include "sigil.podMetadata" (list . $server "sigil-server" (dict "checksum/config" (include "sigil.checksum" (list . "server")))) | nindent 6 }}
+    spec:
+      serviceAccountName: sigil-server
+      {{- include "sigil.pod" (list . $server) | nindent 6 }}
+      {{- if and .Values.ha.enabled (not $server.topologySpreadConstraints) }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app.kubernetes.io/name: sigil-server }
+      {{- end }}
+      containers:
+        - name: sigil-server
+          {{- include "sigil.container" (list . $server) | nindent 10 }}
+          command: [sigil-server]
+          args: [run, -config, /etc/sigil/server.conf, -expandEnv{{ with .Values.logLevel }}, -logLevel={{ . }}{{ end }}]
+          envFrom:
+            - configMapRef: { name: sigil-settings }
+          {{- if or .Values.postgres.secret $server.extraEnv }}
+          env:
+            {{- with .Values.postgres.secret }}
+            - name: DATABASE
+              valueFrom:
+                secretKeyRef: { name: {{ quote . }}, key: {{ quote $.Values.postgres.key }} }
+            {{- end }}
+            {{- with $server.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
+          {{- end }}
+          ports:
+            - { name: grpc, containerPort: 8081 }
+            - { name: health, containerPort: 8080 }
+            {{- if .Values.hardened.enabled }}
+            - { name: fleet, containerPort: 8083 }
+            {{- end }}
+            {{- if .Values.metrics.enabled }}
+            - { name: metrics, containerPort: 9988 }
+            {{- end }}
+          startupProbe:
+            httpGet: { path: /ready, port: health }
+            periodSeconds: 1
+            failureThreshold: 120
+          livenessProbe:
+            httpGet: { path: /live, port: health }
+            periodSeconds: 30
+            failureThreshold: 4
+          readinessProbe:
+            httpGet: { path: /ready, port: health }
+            periodSeconds: 5
+          volumeMounts:
+            - { name: config, mountPath: /etc/sigil, readOnly: true }
+            - { name: data, mountPath: /var/lib/sigil }
+            # Holds the socket of `sigil-server entry` and the other commands.
+            - { name: tmp, mountPath: /tmp }
+            {{- if .Values.hardened.enabled }}
+            - { name: pepper, mountPath: /run/sigil/pepper, readOnly: true }
+            {{- end }}
+            {{- if $server.upstreamSpire.address }}
+            - { name: upstream, mountPath: /run/sigil/upstream, readOnly: true }
+            {{- end }}
+            {{- range $name, $_ := .Values.clusters }}
+            - { name: cluster-{{ $name }}, mountPath: /run/sigil/clusters/{{ $name }}, readOnly: true }
+            {{- end }}
+            {{- with $server.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+      volumes:
+        - name: config
+          configMap: { name: sigil-server }
+        - name: tmp
+          emptyDir: {}
+        {{- if not $server.persistence.enabled }}
+        - { name: data, emptyDir: {} }
+        {{- end }}
+        {{- if .Values.hardened.enabled }}
+        - name: pepper
+          secret: { secretName: {{ quote .Values.hardened.pepperSecret }}, defaultMode: 288 } # 0440
+        {{- end }}
+        {{- if $server.upstreamSpire.address }}
+        # Not by the CSI driver, which goes with SPIRE: the pod could not end.
+        - name: upstream
+          hostPath: { path: /run/spire/agent-sockets, type: Directory }
+        {{- end }}
+        {{- range $name, $cluster := .Values.clusters }}
+        - name: cluster-{{ $name }}
+          secret: { secretName: {{ quote $cluster.kubeconfigSecret }}, defaultMode: 288 } # 0440
+        {{- end }}
+        {{- with $server.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
+  {{- if $server.persistence.enabled }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: {{ $server.persistence.size }} }
+        {{- if kindIs "string" $server.persistence.storageClass }}
+        storageClassName: {{ quote $server.persistence.storageClass }}
+        {{- end }}
+  {{- end }}
+{{- end }}

@@ -1,0 +1,190 @@
+# See docs/helm.md. Each of server, agent, csiDriver and kubectl also takes podLabels, podAnnotations, nodeSelector, affinity,
+# tolerations, topologySpreadConstraints, priorityClassName and podSecurityContext. Each image takes registry, repository, tag and digest.
+
+# Both are part of identities, and cannot change later.
+trustDomain: example.org
+clusterName: main
+
+# DEBUG, INFO, WARN or ERROR; empty is INFO.
+logLevel: ''
+commonLabels: {}
+kubeletDir: /var/lib/kubelet
+# Lets agent and driver use the SCC "privileged", and leaves the users of the other pods to OpenShift.
+openshift: false
+
+image:
+  # Of Sigil's images, which nobody publishes: scripts/load-images.sh builds them. A name below "invalid" is never anybody's, so a node
+  # without them pulls nothing.
+  registry: sigil.invalid
+  # Empty is the chart's appVersion.
+  tag: ''
+  pullPolicy: IfNotPresent
+  # Replaces the registry of all other images.
+  mirror: ''
+  # Names of secrets.
+  pullSecrets: []
+
+namespace:
+  # Renders the namespace with its labels of Pod Security, for Argo CD and `helm template`.
+  create: false
+
+crds:
+  install: true
+
+server:
+  enabled: true
+  # Without a server here: makes the account sigil-server and its rights, for the server of another cluster.
+  remoteAccess: false
+  image: { repository: sigil-server }
+  persistence:
+    # Without it the CA and SQLite end with the pod.
+    enabled: true
+    size: 1Gi
+    # storageClass: fast
+  service: { type: ClusterIP, annotations: {} }
+  serviceAccountAnnotations: {}
+  # A SPIRE server that signs this one's CA: docs/migrating-from-spire-charts.md.
+  upstreamSpire: { address: '', port: 443 }
+  # HCL for the blocks server and plugins. Secrets belong in extraEnv, and are ${NAME} here.
+  extraConfig: ''
+  extraPlugins: ''
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  priorityClassName: system-cluster-critical
+  resources:
+    requests: { cpu: 100m, memory: 192Mi }
+    limits: { memory: 1Gi }
+  podSecurityContext:
+    runAsNonRoot: true
+    runAsUser: 65532
+    runAsGroup: 65532
+    fsGroup: 65532
+    fsGroupChangePolicy: OnRootMismatch
+    seccompProfile: { type: RuntimeDefault }
+  securityContext: &restricted
+    allowPrivilegeEscalation: false
+    readOnlyRootFilesystem: true
+    capabilities: { drop: [ALL] }
+
+agent:
+  image: { repository: sigil-agent }
+  # Empty is the server of this release.
+  serverAddress: ''
+  serverPort: 8081
+  # More names for spire-agent.sock.
+  socketAliases: []
+  maxUnavailable: 10%
+  # HCL for the blocks agent and plugins, and for the data of the workload attestor k8s.
+  extraConfig: ''
+  extraPlugins: ''
+  extraAttestorConfig: ''
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  priorityClassName: system-node-critical
+  tolerations: [{ operator: Exists }]
+  resources:
+    requests: { cpu: 50m, memory: 128Mi }
+    limits: { memory: 768Mi }
+  podSecurityContext:
+    seccompProfile: { type: RuntimeDefault }
+  securityContext:
+    <<: *restricted
+    # To look at the cgroups of other users' processes; no capability is needed for that.
+    runAsUser: 0
+    runAsGroup: 0
+  # The container that copies the kubelet's certificate. As root it could read the keys too.
+  kubeletCertificate:
+    resources:
+      requests: { cpu: 1m, memory: 4Mi }
+      limits: { memory: 16Mi }
+    securityContext:
+      <<: *restricted
+      runAsNonRoot: true
+      runAsUser: 65532
+      runAsGroup: 65532
+
+csiDriver:
+  # Turn it off where the cluster has csi.spiffe.io already.
+  enabled: true
+  image:
+    registry: ghcr.io
+    repository: spiffe/spiffe-csi-driver
+    tag: 0.2.13
+    digest: sha256:6f1ba5d635ba9bf55ae69ba11d71bf169c8fa3e0139a5063738cbc227c8b5546
+  priorityClassName: system-node-critical
+  tolerations: [{ operator: Exists }]
+  resources: &small
+    requests: { cpu: 10m, memory: 16Mi }
+    limits: { memory: 64Mi }
+  securityContext:
+    # Its mounts must reach the node.
+    privileged: true
+    readOnlyRootFilesystem: true
+  registrar:
+    image:
+      registry: registry.k8s.io
+      repository: sig-storage/csi-node-driver-registrar
+      tag: v2.15.0
+      digest: sha256:11f199f6bec47403b03cb49c79a41f445884b213b382582a60710b8c6fdc316a
+    resources: *small
+    securityContext: *restricted
+
+# The pods of `helm test`, and the Job of hardened.
+kubectl:
+  image: { registry: registry.k8s.io, repository: kubectl, tag: v1.36.1 }
+  resources:
+    requests: { cpu: 10m, memory: 32Mi }
+    limits: { memory: 128Mi }
+  podSecurityContext:
+    runAsNonRoot: true
+    runAsUser: 65532
+    runAsGroup: 65532
+    seccompProfile: { type: RuntimeDefault }
+  securityContext: *restricted
+
+# docs/registration.md
+registration:
+  enabled: true
+  sharedIdentities: false
+  # Keys of a cluster's block, such as class_name or account_id_template.
+  settings: {}
+
+# More clusters under this server, by name: kubeconfigSecret, and optionally namespace and registration (as settings above).
+clusters: {}
+
+postgres:
+  # Holds the connection string, without " and \. Empty is SQLite.
+  secret: ''
+  key: connection_string
+
+# Needs postgres.secret.
+ha:
+  enabled: false
+  replicas: 2
+
+# An enrollment profile, heartbeats, the audit log and admission policies: docs/enrollment.md.
+hardened:
+  enabled: false
+  pepperSecret: sigil-pepper
+  # Keys of that secret; the last one writes.
+  pepperKeys: [k1]
+  # Binds the profile unattended to these images, as manifest:sha256:HEX or config:sha256:HEX.
+  bindDigests: []
+  # 0 keeps the finished Job, which Argo CD would make again.
+  jobTTLSeconds: 0
+
+networkPolicy:
+  enabled: true
+  # Peers that may connect as agents, beside those of this release.
+  agentsFrom: []
+  # Peers that may read metrics.
+  metricsFrom: [{ namespaceSelector: {} }]
+  # More rules for the server, as for federation.
+  serverIngress: []
+
+metrics:
+  # For Prometheus, on port 9988.
+  enabled: false
+  podMonitor: { enabled: false, labels: {}, interval: 30s }

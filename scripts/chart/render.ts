@@ -1,0 +1,36 @@
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { parseDocument, type Document } from 'yaml';
+
+/** An object of the chart, with its comments. */
+export interface Rendered {
+  /** The path below templates/. */
+  readonly template: string;
+  readonly kind: string;
+  readonly name: string;
+  readonly document: Document;
+}
+
+export const manifestsFolder = join(import.meta.dirname, '../../manifests');
+export const chartFolder = join(manifestsFolder, 'chart');
+
+/** The path of Helm. Blocks while it is fetched, once for a machine. */
+export function helmPath(): string {
+  const setup = join(import.meta.dirname, '../setup-helm.sh');
+  return execFileSync('bash', [setup], { encoding: 'utf8' }).trim();
+}
+
+/** Runs `helm template`, which asks no cluster. Throws with what Helm says. */
+export function render(values: object, ...flags: readonly string[]): Rendered[] {
+  const words = ['template', 'sigil', chartFolder, '-n', 'sigil', '-f', '-', ...flags];
+  const options = { input: JSON.stringify(values), encoding: 'utf8', stdio: 'pipe' } as const;
+  const [, ...parts] = execFileSync(helmPath(), words, options).split(
+    /^---\n# Source: sigil\/templates\//m,
+  );
+  return parts.map((part) => {
+    const end = part.indexOf('\n');
+    const document = parseDocument(part.slice(end + 1));
+    const name = String(document.getIn(['metadata', 'name']));
+    return { template: part.slice(0, end), kind: String(document.get('kind')), name, document };
+  });
+}

@@ -1,0 +1,27 @@
+#!/usr/bin/env bash
+# Why: the chart is rendered and tested by the real Helm. Takes conda-forge's build where micromamba is installed, and else builds
+# the Go module, into a per-user cache. Prints the path of the binary.
+set -euo pipefail
+
+version=4.2.0
+cache="${XDG_CACHE_HOME:-${HOME:?HOME or XDG_CACHE_HOME must be set}/.cache}/sigil/helm"
+binary="$cache/$version/helm"
+
+if [ ! -x "$binary" ]; then
+  mkdir -p "$cache/$version"
+  exec 9>"$cache/.lock"
+  flock 9
+  if [ ! -x "$binary" ]; then
+    staging=$(mktemp -d "$cache/.staging.XXXXXX")
+    trap 'rm -rf "$staging"' EXIT
+    # With a package cache of its own, it waits for no other micromamba.
+    if ! { command -v micromamba >/dev/null && CONDA_PKGS_DIRS="$staging/packages" \
+      micromamba create --quiet --yes --prefix "$staging/helm" --channel conda-forge "kubernetes-helm=$version" >&2; }; then
+      command -v go >/dev/null || { echo "setup-helm: micromamba or Go is needed to get Helm" >&2; exit 1; }
+      echo "setup-helm: building Helm $version; this takes minutes" >&2
+      GOBIN="$staging/helm/bin" GOFLAGS=-buildvcs=false CGO_ENABLED=0 go install "helm.sh/helm/v4/cmd/helm@v$version" >&2
+    fi
+    mv "$staging/helm/bin/helm" "$binary"
+  fi
+fi
+echo "$binary"
