@@ -1,0 +1,36 @@
+// The guard stands before a `connect` that only counts: nothing is dialled.
+import assert from 'node:assert/strict';
+import { Socket } from 'node:net';
+import { test } from 'node:test';
+import { guardDials } from './dial-guard.ts';
+
+function attempt(...args: unknown[]) {
+  const seen: string[] = [];
+  const socket = new Socket().on('error', () => undefined);
+  const connect = () => {
+    seen.push('passed');
+    return socket;
+  };
+  guardDials(connect, (host) => seen.push(host)).apply(socket, args);
+  return { seen, socket };
+}
+
+const spellings = (host: string) => [[80, host], [{ host }], [[{ host, path: null }, null]]];
+
+test('loopback and Unix sockets pass', () => {
+  const local = ['localhost', '127.3.2.1', '::1', '::ffff:127.0.0.1'].flatMap(spellings);
+  for (const args of [...local, [80], ['/a.sock'], [{ path: '/a.sock', host: 'engine' }]])
+    assert.deepEqual(attempt(...args).seen, ['passed']);
+});
+
+test('any other host is reported in place of being dialled', () => {
+  for (const host of ['192.0.2.7', '2001:db8::1', 'cloud.test', '127.0.0.1.cloud.test'])
+    for (const args of spellings(host)) assert.deepEqual(attempt(...args).seen, [host]);
+});
+
+test('a name with a resolver of its own is judged by its address', () => {
+  const { seen, socket } = attempt({ host: 'node.test', lookup: () => undefined });
+  socket.emit('lookup', null, '127.0.0.1');
+  socket.emit('lookup', null, '192.0.2.7');
+  assert.deepEqual([seen, socket.destroyed], [['passed', '192.0.2.7'], true]);
+});
