@@ -12,7 +12,6 @@ interface Case {
   readonly claim?: object;
   readonly addresses?: readonly string[];
   readonly page?: (nonce: string) => Promise<string>;
-  readonly knownAgent?: object;
   readonly clock?: FakeClock;
 }
 
@@ -21,7 +20,6 @@ async function attest({
   claim,
   addresses = ['10.0.0.7'],
   page,
-  knownAgent,
   clock = new FakeClock(),
 }: Case) {
   let nonce = '';
@@ -29,7 +27,6 @@ async function attest({
   const server = await httpChallenge.create(httpChallenge.config.parse(data), {
     trustDomain,
     clock,
-    tokens: { find: async () => knownAgent },
     network: {
       resolve: async () => addresses,
       async fetchNonce(_claim, allowed) {
@@ -52,10 +49,12 @@ async function attest({
 }
 
 test('a name attests once, unless only root can answer and tofu is off', async () => {
-  assert.equal((await attest({})).canReattest, false);
-  await assert.rejects(attest({ knownAgent: {} }), /has attested before/);
+  assert.partialDeepStrictEqual(await attest({}), { canReattest: false, isFirstUseOnly: true });
   for (const ports of [{ required_port: 80 }, { allow_non_root_ports: false }]) {
-    assert.ok((await attest({ knownAgent: {}, data: { ...ports, tofu: false } })).canReattest);
+    assert.partialDeepStrictEqual(await attest({ data: { ...ports, tofu: false } }), {
+      canReattest: true,
+      isFirstUseOnly: false,
+    });
   }
   for (const ports of [{}, { required_port: 1024 }])
     await assert.rejects(attest({ data: { ...ports, tofu: false } }), /must be true/);

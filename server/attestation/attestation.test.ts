@@ -68,6 +68,17 @@ async function setUp(t: TestContext, log: Logger = silentLogger) {
     attestors: new Map([
       ['join_token', tokens],
       ['pop', pop],
+      [
+        'once',
+        {
+          attest: async () => ({
+            agentId: popId,
+            selectors: [],
+            canReattest: false,
+            isFirstUseOnly: true,
+          }),
+        },
+      ],
     ]),
     store: store.agents,
     signer,
@@ -118,6 +129,18 @@ test('a join token makes an agent that cannot attest again, and works once', asy
     'JOIN_TOKEN_INVALID',
     'failed to attest: join token does not exist or has already been used',
   );
+});
+
+test('a proof for the first use admits one of two at once, and another after an eviction', async (t) => {
+  const { attestation, store, signer } = await setUp(t);
+  const once = () =>
+    attestation.attest({ type: 'once', payload: Buffer.of(1), csrDer }, noChallenge, signal);
+  await Promise.all([once(), assert.rejects(once(), /has attested before/)]);
+  await assert.rejects(once(), { code: 'PERMISSION_DENIED' });
+  assert.equal(signer.signed, 2);
+  assert.equal((await store.agents.find(popId))?.serialNumber, '1');
+  await store.agents.delete(popId, 0);
+  await once();
 });
 
 test('a refused attestation is in the log with its reason and its sender, and without the token', async (t) => {

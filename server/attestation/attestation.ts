@@ -151,6 +151,7 @@ export class Attestation {
     const { agentId } = attestation;
     const known = await this.#options.store.find(agentId);
     if (known?.serialNumber === '') throw banned();
+    if (known !== undefined && attestation.isFirstUseOnly) throw attestedBefore(agentId);
     const svid = await this.#options.signer.signAgentX509Svid(agentId, provenKey(csrDer));
     await this.#record(type, attestation, svid, enrolled);
     return svid;
@@ -193,11 +194,13 @@ export class Attestation {
       serialNumber: svid.serialNumber,
       expiresAtMs: svid.notAfterMs,
       canReattest: attestation.canReattest,
+      isFirstUseOnly: attestation.isFirstUseOnly === true,
       selectors: this.#selectorsOf(attestation),
       ...(enrolled && { enrollment: enrolled.claim }),
     };
     const outcome = await this.#store(attestation, record);
     if (outcome === 'banned') throw banned();
+    if (outcome === 'attested_before') throw attestedBefore(attestation.agentId);
     if (outcome === 'token_expired') throw expiredToken();
     if (tokenRefusals.has(outcome)) throw unknownToken();
     const refusal = enrolled && this.#options.gate?.refusal(outcome, enrolled);
@@ -254,6 +257,14 @@ const tokenRefusals: ReadonlySet<AttestOutcome> = new Set([
   'token_revoked',
   'token_used_up',
 ]);
+
+function attestedBefore(agentId: SpiffeId): SpiffeError {
+  return new SpiffeError(
+    'PERMISSION_DENIED',
+    'failed to attest: the node has attested before; evict its agent to admit it again',
+    { cause: `the agent is ${agentId}` },
+  );
+}
 
 function banned(): SpiffeError {
   return new SpiffeError('PERMISSION_DENIED', 'failed to attest: agent is banned');

@@ -11,6 +11,8 @@ export interface NodeAttestation {
   readonly selectors: readonly Selector[];
   /** True when the node can prove itself again at any time, so that it attests instead of renewing. */
   readonly canReattest: boolean;
+  /** Trust on first use: others on the node can get the same proof, so it counts only while there is no such agent. */
+  readonly isFirstUseOnly?: boolean;
   /** A join token to use up together with the creation of the agent. */
   readonly tokenHash?: Uint8Array;
   /** The same for a token that is stored under the pepper. */

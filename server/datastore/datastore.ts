@@ -121,6 +121,8 @@ export interface AttestationRecord {
   readonly expiresAtMs: number;
   readonly canReattest: boolean;
   readonly selectors: readonly Selector[];
+  /** Creates the agent, and never replaces one. */
+  readonly isFirstUseOnly?: boolean;
   /** The enrollment profile that admits it; an agent without one is recorded as admitted by none. */
   readonly enrollment?: EnrollmentClaim;
 }
@@ -141,6 +143,8 @@ export interface JoinToken {
 export type AttestOutcome =
   | 'attested'
   | 'banned'
+  /** The record is for the first use only, and the agent exists, banned or not. */
+  | 'attested_before'
   | TokenRefusal
   /** The version of the enrollment profile is not in force any more. */
   | 'profile_changed'

@@ -225,7 +225,7 @@ async function recordAttestation(
        can_reattest = excluded.can_reattest, selectors = excluded.selectors,
        selector_keys = excluded.selector_keys, new_serial_number = '', new_expires_at_ms = 0,
        ${enrollmentColumnNames.map((name) => `${name} = excluded.${name}`).join(', ')}
-     WHERE agents.serial_number <> ''`,
+     WHERE ${record.isFirstUseOnly ? 'false' : "agents.serial_number <> ''"}`,
     record.spiffeId,
     record.attestationType,
     record.serialNumber,
@@ -235,7 +235,7 @@ async function recordAttestation(
     keysOf(selectors),
     ...Object.values(enrollmentColumns(enrollment)),
   );
-  if (written === 0) return 'banned';
+  if (written === 0) return record.isFirstUseOnly ? 'attested_before' : 'banned';
   transaction.record('agent', record.spiffeId);
   return 'attested';
 }

@@ -131,6 +131,20 @@ function raceTests(server: TestPostgres): void {
     }
   });
 
+  test('of first uses on two servers at once, one makes the agent', async (t) => {
+    const stores = await openTwo(t, server);
+    for (let round = 0; round < rounds; round++) {
+      const outcomes = await Promise.all(
+        stores.map(({ agents }, at) =>
+          agents.attest({ ...recordOf(`n${round}`, String(at)), isFirstUseOnly: true }, now),
+        ),
+      );
+      assert.deepEqual(outcomes.toSorted(), ['attested', 'attested_before']);
+      const agent = await stores[1].agents.find(recordOf(`n${round}`, '').spiffeId);
+      assert.equal(agent?.serialNumber, String(outcomes.indexOf('attested')));
+    }
+  });
+
   test('two servers that create similar entries at once store one of them', async (t) => {
     const stores = await openTwo(t, server);
     for (let round = 0; round < rounds; round++) {

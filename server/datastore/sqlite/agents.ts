@@ -53,7 +53,9 @@ export class SqliteAgents implements AgentStore {
   }
 
   async attest(record: AttestationRecord, nowMs: number): Promise<AttestOutcome> {
-    return this.#connection.write('normal', () => this.#recordAttestation(record, nowMs));
+    // A first use that a power cut forgets could be had again.
+    const durability = record.isFirstUseOnly ? 'full' : 'normal';
+    return this.#connection.write(durability, () => this.#recordAttestation(record, nowMs));
   }
 
   async consumeTokenAndAttest(
@@ -211,7 +213,9 @@ export class SqliteAgents implements AgentStore {
   }
 
   #recordAttestation(record: AttestationRecord, nowMs: number): AttestOutcome {
-    if (this.#findOne(record.spiffeId)?.serialNumber === '') return 'banned';
+    const known = this.#findOne(record.spiffeId);
+    if (known !== undefined && record.isFirstUseOnly) return 'attested_before';
+    if (known?.serialNumber === '') return 'banned';
     const refusal = record.enrollment && this.#enrollment.claim(record, record.enrollment, nowMs);
     if (refusal !== undefined) return refusal;
     const enrollment = enrollmentColumns(record.enrollment);

@@ -5,7 +5,7 @@ import { withDeadline } from '../../../../common/clock/deadline.ts';
 import { SpiffeError } from '../../../../common/errors/spiffe-error.ts';
 import { httpNonce, httpPayload } from '../../../../common/node-attestation/http-challenge.ts';
 import { createServerStep } from '../../../../common/node-attestation/step.ts';
-import { spiffeIdFrom, type SpiffeId } from '../../../../common/spiffe/spiffe-id.ts';
+import { spiffeIdFrom } from '../../../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../../../common/spiffe/trust-domain.ts';
 import type { NodeAttestor } from '../../../attestation/node-attestor.ts';
 import { allowedAddresses, checkClaim } from './claim.ts';
@@ -15,8 +15,6 @@ import { systemNetwork, type Network } from './network.ts';
 interface HttpChallengeHost {
   readonly trustDomain: TrustDomain;
   readonly clock: Clock;
-  /** The store of agents and their join tokens. */
-  readonly tokens: { find(agentId: SpiffeId): Promise<object | undefined> };
   readonly network?: Network;
 }
 
@@ -27,7 +25,7 @@ export const httpChallenge = definePlugin({
   config: httpChallengeConfig,
   create: (config: HttpChallengeConfig, host: HttpChallengeHost): NodeAttestor => ({
     async attest(payload, challenge, signal) {
-      const { clock, network = systemNetwork, tokens: agents, trustDomain } = host;
+      const { clock, network = systemNetwork, trustDomain } = host;
       const claim = await step('INVALID_ARGUMENT', 'the payload is malformed', () =>
         httpPayload.parse(payload),
       );
@@ -51,19 +49,11 @@ export const httpChallenge = definePlugin({
       );
 
       const agentId = spiffeIdFrom(trustDomain, `/spire/agent/http_challenge/${hostname}`);
-      if (config.tofu && (await agents.find(agentId)) !== undefined) throw taken(hostname);
       const selectors = [{ type: 'http_challenge', value: `hostname:${hostname}` }];
-      return { agentId, selectors, canReattest: !config.tofu };
+      return { agentId, selectors, canReattest: !config.tofu, isFirstUseOnly: config.tofu };
     },
   }),
 });
-
-function taken(hostname: string): SpiffeError {
-  return new SpiffeError(
-    'PERMISSION_DENIED',
-    `nodeattestor(http_challenge): ${hostname} has attested before; evict its agent to admit it again`,
-  );
-}
 
 const step = createServerStep('http_challenge');
 const timeoutMs = 10_000;
