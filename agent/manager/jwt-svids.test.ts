@@ -14,6 +14,7 @@ function createWorld(maxSize = 10) {
     minted: 0,
     fault: undefined as SpiffeError | undefined,
     hangs: false,
+    serverAheadMs: 0,
     /** What entries are called at the server. */
     names: new Map<string, string>(),
   };
@@ -28,7 +29,7 @@ function createWorld(maxSize = 10) {
       if (world.hangs) await clock.sleep(3_600_000, signal);
       if (world.fault !== undefined) throw world.fault;
       const kid = Buffer.from(JSON.stringify({ kid: 'k1' })).toString('base64url');
-      const issuedAtMs = clock.now();
+      const issuedAtMs = clock.now() + world.serverAheadMs;
       const spiffeId = parseSpiffeId(world.names.get(entryId) ?? `spiffe://zeta.test/${entryId}`);
       const expiresAtMs = issuedAtMs + 300_000;
       return { token: `${kid}.${world.minted}.x`, spiffeId, issuedAtMs, expiresAtMs };
@@ -148,4 +149,27 @@ test('a token that was signed by a clock that was ahead is not served from the c
   await svids.fetch(entry, ['x']);
   clock.jump(-3_600_000);
   assert.equal((await svids.fetch(entry, ['x'])).issuedAtMs, clock.now());
+});
+
+for (const [minutes, words] of [
+  [6, /360 s ahead/],
+  [-11, /660 s back/],
+] as const) {
+  test(`a new token of a server whose clock is off by ${minutes} minutes is refused, and displaces no good one`, async () => {
+    const { clock, entry, svids, world } = createWorld();
+    const good = await svids.fetch(entry, ['x']);
+    world.serverAheadMs = minutes * 60_000;
+    await assert.rejects(svids.fetch(entry, ['y']), { code: 'CLOCKS_DISAGREE', message: words });
+    await clock.advance(280_000);
+    assert.equal(await svids.fetch(entry, ['x']), good);
+    assert.equal(await svids.fetch(entry, ['x']), good);
+  });
+}
+
+test('clocks that are five minutes apart keep nobody from a token', async () => {
+  const { clock, entry, svids, world } = createWorld();
+  for (const ms of [300_000, -300_000]) {
+    world.serverAheadMs = ms;
+    assert.equal((await svids.fetch(entry, [String(ms)])).issuedAtMs, clock.now() + ms);
+  }
 });

@@ -37,6 +37,7 @@ const final = [
   'CANCELLED',
   'DEADLINE_EXCEEDED',
   'AGENT_BANNED',
+  'CLOCKS_DISAGREE',
 ] as const;
 
 /**
@@ -58,7 +59,7 @@ export class JwtSvids {
     return this.#cached.size;
   }
 
-  /** Throws what the server said, or DEADLINE_EXCEEDED. */
+  /** Throws what the server said, CLOCKS_DISAGREE or DEADLINE_EXCEEDED. */
   async fetch(entry: RegistrationEntry, audience: readonly string[]): Promise<JwtSvid> {
     // A token with a jti is used once, so each caller gets its own.
     if (entry.jwtSvidIncludeJti) return this.#mint(entry, audience);
@@ -148,7 +149,7 @@ export class JwtSvids {
     try {
       for (;;) {
         try {
-          return await mint(entry.id, audience, ending.signal);
+          return requireTimely(await mint(entry.id, audience, ending.signal), clock.now());
         } catch (error) {
           if (ending.signal.aborted || hasCode(error, ...final)) throw error;
           await clock.sleep(backoff.next(), ending.signal).catch(() => {
@@ -172,6 +173,17 @@ export class JwtSvids {
       cancel();
     }
   }
+}
+
+/** Peers would refuse a token whose life is further from now than clocks may be apart. */
+function requireTimely(svid: JwtSvid, nowMs: number): JwtSvid {
+  const { expiresAtMs, issuedAtMs } = svid;
+  if (!isFromTheFuture(issuedAtMs, nowMs) && !isFromTheFuture(nowMs, expiresAtMs)) return svid;
+  const seconds = Math.round(Math.abs(issuedAtMs - nowMs) / 1000);
+  throw new SpiffeError(
+    'CLOCKS_DISAGREE',
+    `the new JWT-SVID is dated ${seconds} s ${issuedAtMs > nowMs ? 'ahead' : 'back'}; compare the clocks of this node and of the servers`,
+  );
 }
 
 function keyOf(spiffeId: SpiffeId, audience: readonly string[]): string {

@@ -88,6 +88,7 @@ export const errorCodes = {
   // Trust.
   UNKNOWN_AUTHORITY: row('a certificate does not chain to the trust bundle', 'UNAVAILABLE', true),
   CERTIFICATE_EXPIRED: row('a certificate is outside its validity', 'UNAVAILABLE', true),
+  CLOCKS_DISAGREE: row('the clocks of agent and server are too far apart', 'UNAVAILABLE', true),
   SPIFFE_ID_MISMATCH: row('a peer showed another SPIFFE ID than expected', 'UNAVAILABLE', false),
 
   // Our own house.
