@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { queryObjects } from 'node:v8';
 import { FakeClock, settle } from '../../testkit/fake-clock.ts';
 import { decode } from '../config/decode.ts';
 import { readConfig } from '../config/load-config.ts';
@@ -98,3 +99,13 @@ test('a check that hangs or fails counts as neither live nor ready', async () =>
 });
 
 const noMore = { address: '', authorization: '', query: '', body: new Uint8Array() };
+
+test('a check that is over leaves nothing behind', async () => {
+  const { checks, clock, ended } = startChecks(() => Promise.resolve(good));
+  const signals = () => queryObjects(AbortSignal, { format: 'count' });
+  const before = signals();
+  for (let round = 0; round < 100; round++) await clock.advance(5_000);
+  assert.ok(signals() < before + 20);
+  checks.stop();
+  await ended;
+});

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { Clock } from '../clock/clock.ts';
+import { withDeadline } from '../clock/deadline.ts';
 import { hostSchema, portSchema } from '../config/schema.ts';
 import { messageOf } from '../errors/spiffe-error.ts';
 import type { Logger } from '../log/logger.ts';
@@ -60,8 +61,7 @@ export class HealthChecks {
       const { signal } = this.#round;
       this.#states = await this.#checkAll();
       settled ||= [...this.#states.values()].every((state) => state.live && state.ready);
-      const either = AbortSignal.any([signal, this.#ending.signal]);
-      await clock.sleep(settled ? 5_000 : 1000, either).catch(() => undefined);
+      await clock.sleep(settled ? 5_000 : 1000, signal).catch(() => undefined);
     }
   }
 
@@ -75,6 +75,7 @@ export class HealthChecks {
 
   stop(): void {
     this.#ending.abort(new Error('stopping'));
+    this.#round.abort(this.#ending.signal.reason);
   }
 
   get live(): boolean {
@@ -105,19 +106,12 @@ export class HealthChecks {
     check: (signal: AbortSignal) => Promise<CheckState>,
   ): Promise<CheckState> {
     const { clock, log } = this.#options;
-    const tooLong = new AbortController();
-    const cancel = clock.after(longestCheckMs, () => {
-      tooLong.abort(new Error(`health check took longer than ${longestCheckMs} ms`));
-    });
-    const signal = AbortSignal.any([tooLong.signal, this.#ending.signal]);
     try {
-      return await Promise.race([check(signal), rejectionOf(signal)]);
+      return await withDeadline(clock, longestCheckMs, this.#ending.signal, check);
     } catch (error) {
       if (!this.#ending.signal.aborted) log.warn('Health check failed', { name, error });
       const details = { err: messageOf(error) };
       return { live: false, ready: false, liveDetails: details, readyDetails: details };
-    } finally {
-      cancel();
     }
   }
 
@@ -132,15 +126,6 @@ export class HealthChecks {
       body: JSON.stringify(Object.fromEntries(rows)),
     };
   }
-}
-
-function rejectionOf(signal: AbortSignal): Promise<never> {
-  return new Promise((_, reject) => {
-    const fail = () =>
-      reject(signal.reason instanceof Error ? signal.reason : new Error('aborted'));
-    if (signal.aborted) fail();
-    else signal.addEventListener('abort', fail, { once: true });
-  });
 }
 
 const unknownState: CheckState = { live: false, ready: false };
