@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
+import { Client } from 'pg';
 import { hasCode } from '../common/errors/spiffe-error.ts';
 import { silentLogger, type Logger } from '../common/log/logger.ts';
 import type { RpcChannel } from '../common/rpc/client/rpc-channel.ts';
@@ -57,6 +58,25 @@ await withPostgres('a server whose PostgreSQL goes away', (database) => {
       );
     });
   }
+
+  test('while another program locks its tables agents are served, and a waiting write succeeds afterwards', async (t) => {
+    const { server, agent, identity, where } = await setUp(t, database);
+    const { folder: host, port } = database;
+    const other = new Client({ host, port, user: 'sigil', database: 'postgres' });
+    await other.connect();
+    t.after(() => other.end());
+    await other.query(`BEGIN; SET LOCAL ${where.slice(where.indexOf('search_path'))};
+      LOCK TABLE entries, agents, bundles IN ACCESS EXCLUSIVE MODE`);
+    const write = createEntry(server.admin, 'waiting');
+    await until('the server waits for a lock', async () => {
+      return (await other.query('SELECT FROM pg_locks WHERE NOT granted')).rowCount !== 0;
+    });
+    await Promise.all([serve(agent), serve(server.dial(identity))]);
+    assert.ok(!(await syncedIds(agent)).includes('waiting'));
+    await other.query('COMMIT');
+    assert.equal(await write, 0);
+    assert.ok((await syncedIds(agent)).includes('waiting'));
+  });
 
   test('what another server wrote meanwhile is followed when the database is back', async (t) => {
     const { server, agent, where } = await setUp(t, database);
