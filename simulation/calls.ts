@@ -31,8 +31,8 @@ export interface Link {
   readonly peer: Peer;
   /** Resolves when a message has arrived; never, when it does not. */
   transit(): Promise<void>;
-  /** Rejects when the connection breaks. */
-  readonly broken: Promise<never>;
+  /** Aborted, with the error that calls get, when the connection breaks. */
+  readonly broken: AbortSignal;
 }
 
 const noFaults = { find: () => undefined };
@@ -74,12 +74,15 @@ export function openCall<Request, Response>(
   else options.signal?.addEventListener('abort', abort, { once: true });
   const run = async () => {
     const found = await Promise.race([link, ended.promise]);
-    const over = Promise.race([found.broken, ended.promise]);
-    over.catch(() => undefined);
+    const { broken } = found;
+    const over = ended.promise;
+    const breaks = () => ended.reject(broken.reason);
+    broken.throwIfAborted();
+    broken.addEventListener('abort', breaks);
     await Promise.race([
       serve(endpointOf(found), found, method, options, requests, responses, over),
       over,
-    ]);
+    ]).finally(() => broken.removeEventListener('abort', breaks));
   };
   run().then(() => {
     cancelDeadline();

@@ -11,7 +11,6 @@ export class LocalConnection {
   readonly #universe: Universe;
   readonly #link: Link;
   readonly #closed = new AbortController();
-  readonly #broken = Promise.withResolvers<never>();
 
   /** Throws UNAVAILABLE when nobody listens. */
   constructor(socket: Endpoint | undefined, universe: Universe, pid: number, isAlive = () => true) {
@@ -19,11 +18,10 @@ export class LocalConnection {
     this.#socket = socket;
     this.#universe = universe;
     const [connectionId, closed] = [`local-${connections++}`, this.#closed.signal];
-    this.#broken.promise.catch(() => undefined);
     this.#link = {
       peer: { kind: 'local', connectionId, pid, uid: 0, gid: 0, isAlive, closed },
       transit: () => Promise.resolve(),
-      broken: this.#broken.promise,
+      broken: closed,
     };
   }
 
@@ -41,8 +39,6 @@ export class LocalConnection {
   }
 
   close(): void {
-    const error = failure('UNAVAILABLE', 'read ECONNRESET');
-    this.#closed.abort(error);
-    this.#broken.reject(error);
+    this.#closed.abort(failure('UNAVAILABLE', 'read ECONNRESET'));
   }
 }

@@ -41,12 +41,11 @@ type DialOptions = Parameters<typeof dialServer>[0];
 class Connection implements Link {
   readonly port: Port;
   readonly peer: Link['peer'];
-  readonly broken: Promise<never>;
+  readonly broken: AbortSignal;
   isHanging = false;
   readonly #universe: Universe;
   readonly #cable: Cable;
   readonly #closed = new AbortController();
-  readonly #break: (error: unknown) => void;
 
   constructor(
     port: Port,
@@ -55,11 +54,8 @@ class Connection implements Link {
     cable: Cable,
     id: string,
   ) {
-    const broken = Promise.withResolvers<never>();
-    broken.promise.catch(() => undefined);
     this.port = port;
-    this.broken = broken.promise;
-    this.#break = broken.reject;
+    this.broken = this.#closed.signal;
     this.#universe = universe;
     this.#cable = cable;
     const known = identity === undefined ? {} : { identity };
@@ -82,8 +78,7 @@ class Connection implements Link {
   close(why = 'read ECONNRESET'): void {
     this.port.connections.delete(this);
     this.#cable.connections.delete(this);
-    this.#closed.abort();
-    this.#break(failure('UNAVAILABLE', why));
+    this.#closed.abort(failure('UNAVAILABLE', why));
   }
 }
 
@@ -221,7 +216,10 @@ class SimulatedChannel implements RpcChannel {
     const forget = () => {
       if (this.#connection === dialled) this.#connection = undefined;
     };
-    dialled.then((connection) => connection.broken.catch(forget), forget);
+    dialled.then(
+      ({ broken }) => (broken.aborted ? forget() : broken.addEventListener('abort', forget)),
+      forget,
+    );
     return dialled;
   }
 }

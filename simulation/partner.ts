@@ -38,7 +38,7 @@ export class Partner {
       trustDomain: partnerDomain,
       x509Authorities: this.rootsDer.map((der) => ({ der, tainted: false })),
       jwtAuthorities: [{ keyId: 'key', publicKeyDer, expiresAtMs: 0, tainted: false }],
-      refreshHintSeconds: 900,
+      refreshHintSeconds: 240,
       sequenceNumber: ++this.#sequenceNumber,
     });
     const document = JSON.parse(text) as { keys: object[] };

@@ -1,4 +1,5 @@
 import { messageOf, SpiffeError } from '../common/errors/spiffe-error.ts';
+import { findGrowth } from './checks/growth.ts';
 import { findLoss, inspect } from './checks/inspection.ts';
 import { whyStranded } from './checks/stranded.ts';
 import { seed as seedRandomness } from './determinism.ts';
@@ -16,6 +17,8 @@ interface RunOptions {
   readonly kinds?: readonly Disturbance[] | undefined;
   /** No timer fires late, which costs many times as much. */
   readonly isExact?: boolean;
+  /** Ends with a search for leaks, whose length the seed does not decide. True by default. */
+  readonly seeksLeaks?: boolean;
   /** Gets the whole story, with the logs of the programs. */
   readonly print?: ((line: string) => void) | undefined;
 }
@@ -45,6 +48,7 @@ export async function simulate({
   lengthMs,
   print,
   seed,
+  seeksLeaks = true,
 }: RunOptions): Promise<Outcome> {
   seedRandomness(seed);
   const world = new World(seed, print);
@@ -65,6 +69,8 @@ export async function simulate({
     }
     await live(world, hourMs + world.random(48 * hourMs), []);
   }
+  const growth = seeksLeaks && story.violation === undefined ? await findGrowth(world) : undefined;
+  if (growth !== undefined) story.violate(growth);
   for (const machine of world.machines) machine.kill();
   // What the dying programs still do must not draw random numbers of the next run.
   await universe.pass(0);

@@ -5,7 +5,8 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { simulate } from './run.ts';
-import { dayMs } from './time.ts';
+import { dayMs, hourMs } from './time.ts';
+import type { World } from './world.ts';
 
 const fixedSeeds = [1, 2];
 
@@ -14,7 +15,10 @@ test('the same seed gives the same events and the same log', async () => {
     const lines: string[] = [];
     // Authority IDs come from keys, which no seed decides.
     const print = (line: string) => void lines.push(line.replace(/\b[0-9a-f]{40}\b/g, 'ID'));
-    return { ...(await simulate({ seed: 7, lengthMs: 3 * dayMs, print })), lines };
+    return {
+      ...(await simulate({ seed: 7, lengthMs: 3 * dayMs, print, seeksLeaks: false })),
+      lines,
+    };
   };
   const first = await run();
   assert.ok(first.lines.length > 100);
@@ -28,6 +32,20 @@ for (const seed of [...fixedSeeds, seedOfSource()]) {
     assert.equal(violation, undefined, [...story, hint].join('\n'));
   });
 }
+
+test('a leak of ten objects for each token is found', async () => {
+  const leaked: object[] = [];
+  const leak = ({ judge }: World) => {
+    const token = judge.token.bind(judge);
+    judge.token = (...args) => {
+      leaked.push(...Array.from({ length: 10 }, () => ({})));
+      token(...args);
+    };
+    return undefined;
+  };
+  const { violation } = await simulate({ seed: 2, lengthMs: hourMs, kinds: [leak] });
+  assert.match(violation ?? '', /^memory grows/);
+});
 
 /** Each change of the code gets a new world, and one tree always gets the same. */
 function seedOfSource(): number {

@@ -3,4 +3,4 @@ export const hourMs = 60 * minuteMs;
 export const dayMs = 24 * hourMs;
 
 /** This long after the last disturbance everything must be well again. */
-export const recoveryMs = hourMs;
+export const recoveryMs = 10 * minuteMs;

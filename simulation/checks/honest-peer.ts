@@ -5,6 +5,11 @@ import type { JwtAuthority } from '../../common/spiffe/bundle.ts';
 const parsed = new Map<string, X509Certificate>();
 const mostParsed = 500;
 
+/** So that the judge's memory is not taken for that of the programs. */
+export function forgetParsed(): void {
+  parsed.clear();
+}
+
 /** For comparing certificates. */
 export function textOf(der: Uint8Array): string {
   return Buffer.from(der).toString('latin1');

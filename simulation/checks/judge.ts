@@ -47,11 +47,11 @@ export class Judge implements Witness {
   token(workload: Workload, spiffeId: string, token: string): void {
     const claims = readToken(token);
     this.tokens.set(workload, token);
-    // The agent hands on a token that was just signed: it cannot tell whose clock is wrong.
-    const isDated = this.#truth.servers.every(({ knowsTheDate }) => knowsTheDate);
+    // Within the skew that it tolerates, the agent cannot tell whose clock is wrong.
+    const lateMs = this.#truth.servers.every(({ knowsTheDate }) => knowsTheDate) ? 0 : skewMs;
     const fault =
       this.#nameFault(workload, claims.spiffeId, spiffeId) ??
-      (isDated ? this.#dateFault(workload.node, claims, 0) : undefined);
+      this.#dateFault(workload.node, claims, lateMs);
     if (fault !== undefined) this.#truth.story.violate(`${workload.name} got a token ${fault}`);
   }
 
