@@ -228,6 +228,22 @@ test('a wall clock that jumps ahead makes what is due then renew', async (t) => 
   assert.equal(world.batches.length, 2);
 });
 
+test('only what was signed while the clocks were ahead is replaced once they are right', async (t) => {
+  const { add, clock, minter, watch, world } = createWorld(t);
+  add('a');
+  watch('a');
+  await clock.advance(10);
+  clock.jump(600_000);
+  add('b');
+  watch('b');
+  await clock.advance(10);
+  const [, ofB] = world.batches.splice(0);
+  clock.jump(-600_000);
+  minter.clockJumped();
+  await clock.advance(1_000);
+  assert.deepEqual(world.batches, [ofB]);
+});
+
 test('a wall clock that is set back puts off neither a renewal nor a retry', async (t) => {
   const { add, clock, watch, world } = createWorld(t, { lifeMs: 600_000 });
   add('a');

@@ -11,7 +11,7 @@ import type { X509Svid } from '../../common/spiffe/x509-svid.ts';
 import { Appointments } from './appointments.ts';
 import type { Cache } from './cache.ts';
 import { MintQueue, mintPriority } from './mint-queue.ts';
-import { honoursTarget, rotationTime, taintedRetryMs } from './rotation.ts';
+import { honoursTarget, isFromTheFuture, rotationTime, taintedRetryMs } from './rotation.ts';
 import { isOutdated, reasonOf, servedSvid } from './svid-standing.ts';
 
 /** A fresh key with the request that asks the server to certify it. */
@@ -102,6 +102,17 @@ export class Minter {
   wake(): void {
     this.#notBeforeMs = 0;
     this.#alarm.ring();
+  }
+
+  /** Replaces what only a fast clock took for valid. It is served meanwhile, because the clock may be wrong now. */
+  clockJumped(): void {
+    const { cache, clock } = this.#options;
+    for (const entryId of cache.entryIds()) {
+      const svid = this.#served(entryId);
+      if (svid !== undefined && isFromTheFuture(svid.notBeforeMs, clock.now()))
+        this.#renew(entryId);
+    }
+    this.wake();
   }
 
   /** Books the renewal of an SVID that the cache serves. */
