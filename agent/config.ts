@@ -43,6 +43,8 @@ export interface AgentConfig extends Bootstrap {
   readonly authorizedDelegates: readonly SpiffeId[];
   readonly sds: SdsConfig;
   readonly syncIntervalMs: number;
+  /** Then it holds even while the server tells of changes. */
+  readonly isSyncIntervalSet: boolean;
   readonly useSyncAuthorizedEntries: boolean;
   readonly socketLimits: AgentBlock['experimental']['socket_limits'];
   /** Calls per second and caller by method; absent or 0 means no limit. */
@@ -146,6 +148,7 @@ function resolveConfig(
     authorizedDelegates: resolveDelegates(agent, check),
     sds: withSpireRateLimits(agent.sds, definedOnly(experimental.ratelimit)),
     syncIntervalMs: experimental.sync_interval || 5_000,
+    isSyncIntervalSet: Boolean(experimental.sync_interval),
     useSyncAuthorizedEntries: experimental.use_sync_authorized_entries,
     socketLimits: experimental.socket_limits,
     rateLimits: experimental.ratelimit,

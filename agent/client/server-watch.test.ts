@@ -63,6 +63,17 @@ function createWorld(t: TestContext) {
 const away = new SpiffeError('UNAVAILABLE', 'connection refused');
 const unserved = new SpiffeError('UNIMPLEMENTED', 'unknown service sigil.server.v1.Watch');
 
+test('a watch is open from its first notice to its end', async (t) => {
+  const { last, watch } = createWorld(t);
+  const seen = [];
+  for (const step of [() => watch.connected(), () => last().notice(), () => last().fail(away)]) {
+    step();
+    await settle();
+    seen.push(watch.isOpen);
+  }
+  assert.deepEqual(seen, [false, true, false]);
+});
+
 test('nothing is asked before the agent is connected', async (t) => {
   const { clock, times, watch } = createWorld(t);
   await clock.advance(3_600_000);

@@ -45,6 +45,7 @@ export class ServerWatch {
   #isUnserved = false;
   /** The missing Watch API was logged; only an outage makes us log it again. */
   #isToldOf = false;
+  #isOpen = false;
   #attempt: AbortController | undefined;
 
   constructor(options: ServerWatchOptions) {
@@ -52,6 +53,11 @@ export class ServerWatch {
     this.#random = options.random ?? randomUnit;
     this.#alarm = new Alarm(options.clock);
     this.#backoff = new Backoff(retryPolicy, this.#random);
+  }
+
+  /** True while the server has promised to tell of changes. */
+  get isOpen(): boolean {
+    return this.#isOpen;
   }
 
   /** Moves the watch to the agent's new connection. */
@@ -97,6 +103,7 @@ export class ServerWatch {
     const lastedMs = () => clock.monotonic() - startedMs;
     let notices = 0;
     const onNotice = () => {
+      this.#isOpen = true;
       this.#isUnserved = false;
       if (notices++ === 0) log.debug('Watching the server for changes');
       else log.debug('The server says that something changed');
@@ -116,6 +123,7 @@ export class ServerWatch {
       if (notices > 0 && isRefusal(error)) onChange();
       return 'lost';
     } finally {
+      this.#isOpen = false;
       this.#attempt = undefined;
     }
   }

@@ -58,6 +58,8 @@ export interface ManagerStatus {
 
 /** How long a bundle with a new authority is out before leaves of that authority follow. */
 const bundleLeadMs = 250;
+/** Polls are most of what an idle agent does. The one in four that stays finds a connection that hangs. */
+const sparedWhileWatched = 3;
 
 /** Keeps the agent's view of the world fresh, and hands out identity views of it. */
 export class Manager {
@@ -71,6 +73,7 @@ export class Manager {
   readonly #measures: ManagerMetrics;
   #lastSyncMs: number | undefined;
   #lastSyncError: unknown;
+  #watch: { readonly isOpen: boolean } | undefined;
 
   constructor(options: ManagerOptions) {
     this.#options = options;
@@ -100,6 +103,7 @@ export class Manager {
     this.#loop = new SyncLoop({
       ...shared,
       intervalMs: options.syncIntervalMs,
+      sparePolls: () => (this.#watch?.isOpen === true ? sparedWhileWatched : 0),
       sync: (signal) => this.#sync(signal),
       onFailure: (error, retryMs) => this.#syncFailed(error, retryMs),
       onClockJump: (byMs) => this.#clockJumped(byMs),
@@ -132,6 +136,11 @@ export class Manager {
     const failed = (error: unknown) => log.error('Manager loop ended unexpectedly', { error });
     runLoop(signal, failed, () => this.#minter.run(signal));
     runLoop(signal, failed, () => this.#loop.run(signal));
+  }
+
+  /** Polls less often while this watch tells of changes. */
+  relyOn(watch: { readonly isOpen: boolean }): void {
+    this.#watch = watch;
   }
 
   /** Measures JWT-SVIDs that a tainted key has signed. */
@@ -274,6 +283,6 @@ export class Manager {
 
   #clockJumped(byMs: number): void {
     this.#options.log.warn('The wall clock jumped', { duration_ms: Math.round(byMs) });
-    this.#minter.wake();
+    this.#minter.clockJumped();
   }
 }

@@ -5,11 +5,12 @@ import { SyncLoop } from './sync-loop.ts';
 
 function createWorld(t: TestContext) {
   const clock = new FakeClock();
-  const world = { clock, syncs: [] as number[], fails: false, jumps: [] as number[] };
+  const world = { clock, syncs: [] as number[], fails: false, spare: 0, jumps: [] as number[] };
   const startMs = clock.now();
   const loop = new SyncLoop({
     clock,
     intervalMs: 5_000,
+    sparePolls: () => world.spare,
     random: () => 0.5,
     async sync() {
       world.syncs.push(clock.now() - startMs);
@@ -28,6 +29,18 @@ test('it syncs at once and then at its interval', async (t) => {
   const { clock, world } = createWorld(t);
   await clock.advance(16_000);
   assert.deepEqual(world.syncs, [0, 5_000, 10_000, 15_000]);
+});
+
+test('polls are left out only while that is allowed, and never a retry', async (t) => {
+  const { clock, world } = createWorld(t);
+  world.spare = 3;
+  await clock.advance(26_000);
+  assert.deepEqual(world.syncs, [0, 20_000]);
+  Object.assign(world, { spare: 0, fails: true });
+  await clock.advance(5_000);
+  world.spare = 3;
+  await clock.advance(5_000);
+  assert.deepEqual(world.syncs, [0, 20_000, 30_000, 35_000]);
 });
 
 test('a request makes it sync now, many requests one sync, and all are answered', async (t) => {

@@ -5,6 +5,8 @@ import type { Clock } from '../../common/clock/clock.ts';
 interface SyncLoopOptions {
   readonly clock: Clock;
   readonly intervalMs: number;
+  /** How many polls in a row may be left out now. */
+  readonly sparePolls?: () => number;
   /** One sync; a rejection is reported and tried again later. */
   readonly sync: (signal: AbortSignal) => Promise<void>;
   readonly onFailure: (error: unknown, retryMs: number) => void;
@@ -60,14 +62,24 @@ export class SyncLoop {
       this.#waiters = [];
       const failedFor = await this.#syncOnce(signal);
       for (const wake of waiters) wake();
-      const pause = failedFor ?? jitter(this.#options.intervalMs, 0.1, this.#random);
       const asked = this.#waiters.length > 0;
-      if (asked || (await this.#alarm.wait(pause, signal))) {
+      if (asked || (await this.#rest(failedFor, signal))) {
         const nextMs =
           failedFor === undefined ? this.#afterBurst(startedMs) : startedMs + failingSpacingMs;
         const left = nextMs - clock.monotonic();
         if (left > 0) await clock.sleep(left, signal);
       }
+      this.#watchWallClock();
+    }
+  }
+
+  /** True when somebody asked for a sync, false when the next one is due. */
+  async #rest(retryMs: number | undefined, signal: AbortSignal): Promise<boolean> {
+    if (retryMs !== undefined) return this.#alarm.wait(retryMs, signal);
+    const { intervalMs, sparePolls = () => 0 } = this.#options;
+    for (let spared = 0; ; spared++) {
+      if (await this.#alarm.wait(jitter(intervalMs, 0.1, this.#random), signal)) return true;
+      if (spared >= sparePolls()) return false;
       this.#watchWallClock();
     }
   }

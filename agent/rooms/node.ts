@@ -25,6 +25,7 @@ export function startNode(
     clock,
     log: log.child({ subsystem_name: 'manager' }),
   });
+  if (!config.isSyncIntervalSet) manager.relyOn(serverWatch);
   server.on('answered', () => serverWatch.serverAnswered());
   server.on('failed', (error) => serverWatch.serverFailed(error));
 
