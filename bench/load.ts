@@ -34,6 +34,8 @@ interface OpenReport {
 
 interface HoldReport {
   readonly live: number;
+  readonly errors: Readonly<Record<string, number>>;
+  readonly error_text?: string;
   readonly updates: Readonly<
     Record<
       string,

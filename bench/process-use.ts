@@ -1,9 +1,8 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 
 /** Resident memory of a process in MiB. */
 export function residentMib(pid: number): number {
-  const kib = /^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
-  return Math.round(Number(kib) / 1024);
+  return Math.round(mibIn(pid, 'status', 'VmRSS'));
 }
 
 /** User and system time of a process so far in ms; the kernel counts in steps of 10 ms. */
@@ -12,4 +11,31 @@ export function cpuMs(pid: number): number {
     .replace(/^.*\) /, '')
     .split(' ');
   return (Number(fields[11]) + Number(fields[12])) * 10;
+}
+
+/** The same to the microsecond, of the threads that still live. */
+export function exactCpuMs(pid: number): number {
+  return readdirSync(`/proc/${pid}/task`)
+    .map((task) => parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'utf8')))
+    .reduce((ms, ns) => ms + ns / 1e6, 0);
+}
+
+/** The most that was ever resident. */
+export function peakMib(pid: number): number {
+  return Math.round(mibIn(pid, 'status', 'VmHWM'));
+}
+
+/** Memory that is the process's own, and pages of files, which processes share and the kernel can drop. */
+export function mibByKind(pid: number): { anonymous: number; files: number } {
+  // Only root may read the exact figures of a process that forbids core dumps.
+  if (process.getuid?.() !== 0) {
+    return { anonymous: mibIn(pid, 'status', 'RssAnon'), files: mibIn(pid, 'status', 'RssFile') };
+  }
+  const anonymous = mibIn(pid, 'smaps_rollup', 'Anonymous');
+  return { anonymous, files: mibIn(pid, 'smaps_rollup', 'Rss') - anonymous };
+}
+
+function mibIn(pid: number, file: string, field: string): number {
+  const text = readFileSync(`/proc/${pid}/${file}`, 'utf8');
+  return Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(text)?.[1]) / 1024;
 }

@@ -1,6 +1,5 @@
 // `npm run bench:sds [-- --spire] [-- --json]`: an agent under load on its Unix socket. Load comes from a
 // separate process; see bench/README.md for what the figures mean.
-import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { startAgent, type RunningAgent } from '../integration/local/harness/agent.ts';
@@ -8,12 +7,9 @@ import { freePort } from '../integration/local/harness/free-port.ts';
 import { get } from '../integration/local/harness/traffic.ts';
 import type { Programs } from '../integration/local/harness/programs.ts';
 import { startServer, type RunningServer } from '../integration/local/harness/server.ts';
-import {
-  inWorkspace,
-  projectRoot,
-  type Workspace,
-} from '../integration/local/harness/workspace.ts';
+import { inWorkspace, type Workspace } from '../integration/local/harness/workspace.ts';
 import { spire } from '../integration/spire/peers.ts';
+import { buildPrograms } from './built.ts';
 import { cpuMs, residentMib } from './process-use.ts';
 import { buildLoad, HeldStreams, runLoad } from './load.ts';
 
@@ -49,12 +45,7 @@ const { values: options } = parseArgs({
 });
 
 const load = buildLoad();
-execFileSync('bash', ['scripts/build.sh'], { cwd: projectRoot, stdio: 'inherit' });
-/** As users run it: from the build. */
-const built: Programs = {
-  server: [process.execPath, 'dist/server/main.js'],
-  agent: [process.execPath, 'dist/agent/main.js'],
-};
+const built = buildPrograms();
 const mine = await measure('sigil', built);
 print('sigil-agent', mine);
 const theirs = options.spire ? await measure('spire', spire) : undefined;

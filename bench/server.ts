@@ -1,16 +1,17 @@
 // `npm run bench:server [-- --json] [-- --only sigil|spire] [-- --part sign,sync,create,big]`: our server beside a real
 // spire-server under the same load, one after the other. See bench/README.md for what the figures mean.
-import { execFileSync } from 'node:child_process';
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import type { Programs } from '../integration/local/harness/programs.ts';
 import { startServer, type RunningServer } from '../integration/local/harness/server.ts';
-import { inWorkspace, projectRoot } from '../integration/local/harness/workspace.ts';
+import { inWorkspace } from '../integration/local/harness/workspace.ts';
 import { spire } from '../integration/spire/peers.ts';
+import { buildPrograms } from './built.ts';
 import { buildLoad } from './load.ts';
 import { cpuMs, residentMib } from './process-use.ts';
 import { holdAgents, serverLoad, timeStart } from './serverload.ts';
+import { signingFloor } from './signing-floor.ts';
 
 /** Rates are items per second, CPU µs of the server for each; null for a part that was left out. */
 interface Figures {
@@ -53,19 +54,14 @@ const idleSeconds = 20;
 const settings = ['ratelimit { attestation = false signing = false }'];
 
 const load = buildLoad();
-execFileSync('bash', ['scripts/build.sh'], { cwd: projectRoot, stdio: 'inherit' });
-/** As users run it: from the build. */
-const built: Programs = {
-  server: [process.execPath, 'dist/server/main.js'],
-  agent: [process.execPath, 'dist/agent/main.js'],
-};
-
+const built = buildPrograms();
 const mine: Figures = {};
 const theirs: Figures = {};
 /** One part on both before the next: what else the machine does changes by the minute. */
 for (const [name, run] of Object.entries({ sign, sync, create: createUnderOne, big })) {
   if (!parts.includes(name)) continue;
   if (options.only !== 'spire') await measure(name, 'sigil-server', mine, built, run);
+  if (name === 'sign') print('OpenSSL alone', signingFloor());
   if (options.only !== 'sigil') await measure(name, 'spire-server', theirs, spire, run);
 }
 print('sigil-server', mine);

@@ -41,12 +41,16 @@ export async function serverLoad(
   return middle;
 }
 
-/** Many attested agents, each with its connection, until `release`. */
+/** Many attested agents, each with its connection, until `release`. At `comeBack` all fetch everything anew, at once. */
 export async function holdAgents(
   folder: string,
   server: RunningServer,
   ...args: readonly string[]
-): Promise<{ report: ServerLoadReport; release: () => Promise<void> }> {
+): Promise<{
+  report: ServerLoadReport;
+  comeBack: () => Promise<ServerLoadReport>;
+  release: () => Promise<void>;
+}> {
   const child: ChildProcessByStdio<Writable, Readable, null> = spawn(
     join(folder, 'serverload'),
     ['agents', ...target(server), ...args],
@@ -56,6 +60,11 @@ export async function holdAgents(
   const [line] = (await once(lines, 'line')) as [string];
   return {
     report: checked(line),
+    comeBack: async () => {
+      child.stdin.write('\n');
+      const [next] = (await once(lines, 'line')) as [string];
+      return JSON.parse(next) as ServerLoadReport;
+    },
     release: async () => {
       const ended = once(child, 'exit');
       child.stdin.end();

@@ -1,9 +1,9 @@
 package main
 
 import (
+	"bufio"
 	"context"
 	"fmt"
-	"io"
 	"os"
 	"strconv"
 	"sync"
@@ -18,7 +18,8 @@ import (
 
 // agents attests many agents, as many nodes would be: each has its own alias
 // (HOST-0, HOST-1 and so on, -parents of them), its own connection, and syncs
-// once. They stay connected until the standard input ends.
+// once. They stay connected until the standard input ends; at each line of it
+// they all come back as after an outage.
 func (c config) agents(ctx context.Context, admin *grpc.ClientConn) error {
 	before, err := measure.ReadUsage(c.pid)
 	if err != nil {
@@ -26,6 +27,7 @@ func (c config) agents(ctx context.Context, admin *grpc.ClientConn) error {
 	}
 	var (
 		mu    sync.Mutex
+		all   []*agent
 		conns []*grpc.ClientConn
 	)
 	defer func() {
@@ -47,7 +49,7 @@ func (c config) agents(ctx context.Context, admin *grpc.ClientConn) error {
 			return 0, err
 		}
 		mu.Lock()
-		conns = append(conns, conn)
+		all, conns = append(all, a), append(conns, conn)
 		mu.Unlock()
 		err = syncRevisions(ctx, entryv1.NewEntryClient(conn), 0)
 		return time.Since(start), err
@@ -61,8 +63,13 @@ func (c config) agents(ctx context.Context, admin *grpc.ClientConn) error {
 	if err := measure.PrintLine(os.Stdout, out); err != nil {
 		return err
 	}
-	_, err = io.Copy(io.Discard, os.Stdin)
-	return err
+	lines := bufio.NewScanner(os.Stdin)
+	for lines.Scan() {
+		if err := c.comeBack(ctx, all); err != nil {
+			return err
+		}
+	}
+	return lines.Err()
 }
 
 // waitHealthy asks until the server is healthy, or for a minute.

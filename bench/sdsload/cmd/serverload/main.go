@@ -155,7 +155,7 @@ func run(ctx context.Context, cfg config) error {
 		if a, err = attest(ctx, cfg, admin); err != nil {
 			return err
 		}
-		dial = a.dial
+		dial = func() (*grpc.ClientConn, error) { return a.dial() }
 		var entries []*types.Entry
 		if entries, err = a.entries(ctx); err != nil {
 			return err

@@ -1,0 +1,16 @@
+import { execFileSync } from 'node:child_process';
+import { resolve } from 'node:path';
+import type { Programs } from '../integration/local/harness/programs.ts';
+import { projectRoot } from '../integration/local/harness/workspace.ts';
+
+/** Our programs as users run them: freshly built, or with SIGIL_BENCH_DIST=FOLDER the build of another commit. */
+export function buildPrograms(): Programs {
+  const other = process.env['SIGIL_BENCH_DIST'];
+  if (other === undefined)
+    execFileSync('bash', ['scripts/build.sh'], { cwd: projectRoot, stdio: 'inherit' });
+  const program = (name: string) => [
+    process.execPath,
+    resolve(projectRoot, other ?? 'dist', name, 'main.js'),
+  ];
+  return { server: program('server'), agent: program('agent') };
+}

@@ -1,0 +1,120 @@
+// `npm run bench:idle [-- --only sigil] [-- --settle 60] [-- --seconds 120]`: what agents with one entry and the `unix`
+// attestor take at rest, side by side, and how soon they serve.
+import { once } from 'node:events';
+import { connect } from 'node:http2';
+import { connect as dial } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import {
+  startAgent,
+  type AgentOptions,
+  type RunningAgent,
+} from '../integration/local/harness/agent.ts';
+import { freePort } from '../integration/local/harness/free-port.ts';
+import { accepts, type Programs } from '../integration/local/harness/programs.ts';
+import { startServer } from '../integration/local/harness/server.ts';
+import { inWorkspace, type Workspace } from '../integration/local/harness/workspace.ts';
+import { buildPrograms } from './built.ts';
+import { exactCpuMs, mibByKind } from './process-use.ts';
+
+interface Subject {
+  readonly title: string;
+  readonly pid: number;
+  readonly agent?: RunningAgent;
+}
+
+const { values: options } = parseArgs({
+  options: {
+    only: { type: 'string' },
+    settle: { type: 'string', default: '60' },
+    seconds: { type: 'string', default: '120' },
+  },
+});
+const starts = 5;
+/** What any agent in Node needs, before a line of its own. */
+const floorScript = `require('koffi'); require('node:http2'); require('node:tls').createSecureContext({ ca: [] });
+  require('node:crypto').generateKeyPairSync('ec', { namedCurve: 'P-256' });`;
+const built = buildPrograms();
+
+await inWorkspace(async (workspace) => {
+  const subjects = await startAgents(workspace, 'sigil', built);
+  if (options.only !== 'sigil') {
+    const { spire } = await import('../integration/spire/peers.ts');
+    subjects.push(...(await startAgents(workspace, 'spire', spire)));
+  }
+  for (const [title, script] of Object.entries({
+    'bare Node': '',
+    'Node, TLS, HTTP2, koffi': floorScript,
+  })) {
+    const command = [process.execPath, '-e', `${script} setInterval(() => {}, 1e9)`];
+    subjects.push({ title, pid: workspace.start(title, command).pid });
+  }
+  await sleep(Number(options.settle) * 1000);
+  const rows = await Promise.all(subjects.map(watchRest));
+  const table: Record<string, object> = {};
+  for (const [at, { agent, title }] of subjects.entries()) {
+    table[title] = { ...rows[at], ...(agent && (await timeStarts(agent))) };
+  }
+  console.table(table);
+});
+
+async function startAgents(
+  workspace: Workspace,
+  kind: string,
+  programs: Programs,
+): Promise<Subject[]> {
+  const server = await startServer(workspace, { programs, name: `${kind}-server` });
+  const sections = [
+    `telemetry { Prometheus { host = "127.0.0.1" port = ${await freePort()} } }`,
+    `health_checks { listener_enabled = true bind_port = "${await freePort()}" }`,
+  ];
+  const variants: Record<string, AgentOptions> = {
+    [kind]: {},
+    ...(programs === built && { [`${kind}, sync_interval 5s`]: { syncInterval: '5s' } }),
+    [`${kind}, metrics and health`]: { sections },
+  };
+  const subjects: Subject[] = [];
+  for (const [title, variant] of Object.entries(variants)) {
+    const name = `${kind}${subjects.length}`;
+    const defaults = { logLevel: 'INFO', discoverPath: false, syncInterval: '0s' };
+    const agent = await startAgent(workspace, server, { programs, name, ...defaults, ...variant });
+    const selectors = [`unix:uid:${process.getuid?.() ?? 0}`];
+    const spiffeId = `spiffe://${server.trustDomain}/idle`;
+    await server.createEntry({ spiffeId, parentId: agent.nodeId, selectors });
+    subjects.push({ title, agent, pid: agent.process.pid });
+  }
+  return subjects;
+}
+
+async function watchRest({ pid }: Subject) {
+  const seconds = Number(options.seconds);
+  const { anonymous, files } = mibByKind(pid);
+  const beforeMs = exactCpuMs(pid);
+  await sleep(seconds * 1000);
+  return {
+    'anonymous MiB': Number(anonymous.toFixed(1)),
+    'at the end': Number(mibByKind(pid).anonymous.toFixed(1)),
+    'file MiB': Math.round(files),
+    '% of a core': Number(((exactCpuMs(pid) - beforeMs) / seconds / 10).toFixed(3)),
+  };
+}
+
+/** The best of some starts, until the socket answers in HTTP/2; other work on the machine only adds to it. */
+async function timeStarts(agent: RunningAgent) {
+  let [wallMs, cpuMs] = [Infinity, Infinity];
+  for (let at = 0; at < starts; at++) {
+    await agent.process.stop();
+    const fromMs = performance.now();
+    const started = agent.launch();
+    while (!(await accepts(agent.socketPath))) {
+      started.assertRunning();
+      await sleep(4);
+    }
+    const session = connect('http://agent', { createConnection: () => dial(agent.socketPath) });
+    await once(session, 'remoteSettings', { signal: AbortSignal.timeout(60_000) });
+    wallMs = Math.min(wallMs, performance.now() - fromMs);
+    cpuMs = Math.min(cpuMs, exactCpuMs(started.pid));
+    session.destroy();
+  }
+  return { 'served after ms': Math.round(wallMs), 'CPU ms until then': Math.round(cpuMs) };
+}
