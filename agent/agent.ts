@@ -4,7 +4,6 @@ import { startPlugins } from './catalog/start-plugins.ts';
 import type { AgentConfig } from './config.ts';
 import { createContext, type AgentContext, type AgentHost } from './context.ts';
 import type { AgentStorage } from './edges.ts';
-import { adminMethods } from './endpoints/admin-methods.ts';
 import { agentHealth } from './endpoints/agent-health.ts';
 import { publicMethods } from './endpoints/public-methods.ts';
 import type { Manager } from './manager/manager.ts';
@@ -50,7 +49,10 @@ async function start(context: AgentContext): Promise<RunningAgent> {
   startNode(context, storage, plugins, server, identities, workloads);
 
   sockets.public?.serve(publicMethods(context, identities, workloads));
-  sockets.admin?.serve(adminMethods(context, identities, workloads, server.client));
+  if (sockets.admin !== undefined) {
+    const { adminMethods } = await import('./endpoints/admin-methods.ts');
+    sockets.admin.serve(adminMethods(context, identities, workloads, server.client));
+  }
   context.run(context.spire);
 
   const { manager } = identities;

@@ -29,8 +29,6 @@ tsc --noCheck -p tsconfig.build.json --outDir "$staging"
 if [ -d proto/gen ]; then
   mkdir -p "$staging/proto"
   cp -R proto/gen "$staging/proto/gen"
-  # Node keeps the text of all code that it has loaded; half of this is indentation.
-  find "$staging/proto/gen" -name '*.js' -exec sed -i 's/^ *//' {} +
 fi
 for component in "${components[@]}"; do
   [ -d "$component" ] || continue
@@ -40,6 +38,16 @@ for component in "${components[@]}"; do
       cp "$file" "$staging/$file"
     done
 done
+
+# npm leaves out the bundler's native code when npm itself runs on a Node before 20.19, or on 21 to 22.11.
+if compgen -G 'node_modules/@rolldown/binding-*' >/dev/null; then
+  # It must know the modules for ES modules, as Node does by the package.json above dist.
+  echo '{ "type": "module" }' >"$staging/package.json"
+  node scripts/bundle.ts "$staging" agent server
+  rm "$staging/package.json"
+else
+  echo 'build: no bundler, so the programs will take more memory. Run npm ci with Node 24 to get it.' >&2
+fi
 
 for program in "${programs[@]}"; do
   [ "$(head -n 1 "$staging/$program")" = '#!/usr/bin/env node' ] || {

@@ -1,23 +1,29 @@
 import { endWithReader } from '../common/process/broken-pipe.ts';
 import { enablePrivateCompileCache } from '../common/process/compile-cache.ts';
 import { ownSignals } from '../common/process/own-signals.ts';
+import { crashPlainly } from '../common/process/plain-crash.ts';
 
 ownSignals(process);
+crashPlainly();
 enablePrivateCompileCache({ env: process.env, uid: process.getuid?.() ?? 0 });
 
-const { versionAbove } = await import('../common/cli/version.ts');
-const { runCli } = await import('../common/cli/run-cli.ts');
-const { loadCommands } = await import('./cli/commands.ts');
+void main();
 
-const argv = process.argv.slice(2);
-const version = versionAbove(import.meta.url);
-const { env, execArgv, stderr, stdin, stdout } = process;
-if (argv[0] !== 'run') endWithReader([stdout, stderr]);
+async function main(): Promise<void> {
+  const { versionAbove } = await import('../common/cli/version.ts');
+  const { runCli } = await import('../common/cli/run-cli.ts');
+  const { loadCommands } = await import('./cli/commands.ts');
 
-process.exitCode = await runCli({
-  name: 'sigil-server',
-  version,
-  commands: await loadCommands(argv[0], { version, stdout, execArgv }),
-  argv,
-  io: { env, stderr, stdin, stdout },
-});
+  const argv = process.argv.slice(2);
+  const version = versionAbove(import.meta.url);
+  const { env, execArgv, stderr, stdin, stdout } = process;
+  if (argv[0] !== 'run') endWithReader([stdout, stderr]);
+
+  process.exitCode = await runCli({
+    name: 'sigil-server',
+    version,
+    commands: await loadCommands(argv[0], { version, stdout, execArgv }),
+    argv,
+    io: { env, stderr, stdin, stdout },
+  });
+}

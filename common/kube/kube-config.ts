@@ -1,4 +1,3 @@
-import type * as Client from '@kubernetes/client-node';
 import type { KubeConfig } from '@kubernetes/client-node';
 import { createHash } from 'node:crypto';
 import type { Agent as HttpsAgent, RequestOptions } from 'node:https';
@@ -16,12 +15,13 @@ import {
   type FindClusterAccess,
   type ServerTrust,
 } from './cluster-access.ts';
+import type * as Client from './client-library.ts';
 import { ExecPlugin, type IssuedCredential } from './exec-plugin.ts';
 import { parseKubeConfig, type KubeConfigFile } from './kube-config-file.ts';
 
 /**
  * Access as a kubeconfig file describes it: certificates, tokens, exec plugins, proxies. The
- * Kubernetes client takes 340 ms and 87 MB to load, so only who has such a file pays for it.
+ * Kubernetes client is large, so only who has such a file pays for it.
  */
 export function kubeConfigAccess(
   path: string,
@@ -29,7 +29,7 @@ export function kubeConfigAccess(
 ): FindClusterAccess {
   let source: KubeConfigSource | undefined;
   return async () => {
-    const [client, yaml] = await Promise.all([import('@kubernetes/client-node'), import('yaml')]);
+    const [client, yaml] = await Promise.all([import('./client-library.ts'), import('yaml')]);
     try {
       const text = readSavedFile(path).toString();
       if (source?.text !== text) {

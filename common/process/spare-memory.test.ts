@@ -8,7 +8,7 @@ const mib = 1024 * 1024;
 
 function setUp(collects: boolean) {
   const clock = new FakeClock();
-  const seen = { trims: 0, collections: 0 };
+  const seen = { trims: 0, collections: 0, starts: 0 };
   const now = { resident: 100 * mib, cpu: 0, live: 100 * mib };
   const stop = giveBackMemory(
     clock,
@@ -17,6 +17,9 @@ function setUp(collects: boolean) {
       cpu: () => now.cpu,
       trim: () => {
         seen.trims++;
+      },
+      forgetStart: () => {
+        seen.starts++;
       },
       collect: () => {
         seen.collections++;
@@ -38,6 +41,15 @@ test('what the C library keeps is given back every ten seconds, until the progra
   stop();
   await clock.advance(60_000);
   assert.equal(seen.trims, 3);
+});
+
+test('the code of the start is dropped once, when the program is first quiet', async () => {
+  const { clock, now, seen } = setUp(true);
+  now.cpu += 600_000;
+  await clock.advance(10_000);
+  assert.equal(seen.starts, 0);
+  await clock.advance(60_000);
+  assert.deepEqual([seen.starts, seen.collections], [1, 0]);
 });
 
 test('after a burst garbage is collected once, when the program is quiet', async () => {
@@ -71,7 +83,7 @@ test('a program that must not stop never collects', async () => {
   await clock.advance(10_000);
   now.resident = 900 * mib;
   await clock.advance(60_000);
-  assert.equal(seen.collections, 0);
+  assert.equal(seen.collections + seen.starts, 0);
 });
 
 test('a collection of this very process gives back what a burst took', () => {

@@ -40,6 +40,13 @@ test('the package holds JavaScript and no TypeScript source, test or test data',
   assert.ok(!/from '\..*\.ts'/.test(main), 'imports name .js files');
 });
 
+test('each program is bundled, with the licences of what is in it', () => {
+  for (const program of ['agent', 'server']) {
+    const licenses = readFileSync(join(installed.root, 'dist', program, 'bundle/LICENSES'), 'utf8');
+    assert.match(licenses, /^# @grpc\/grpc-js .*\s+Apache License/m);
+  }
+});
+
 test('the package brings each page and each configuration that its README names', async () => {
   const readme = readFileSync(join(installed.root, 'README.md'), 'utf8');
   const names = [...readme.matchAll(/docs\/[\w./-]*\w/g)].map(([name]) => name);

@@ -1,0 +1,107 @@
+/**
+ * Joins each compiled program with the libraries that it always loads (ADR 0015). `import()` still loads late.
+ *
+ * usage: bundle.ts FOLDER PROGRAM…
+ */
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative, resolve } from 'node:path';
+import { build, type Plugin } from 'rolldown';
+
+/** Any other package is loaded from node_modules, as it is. */
+const joined = [
+  '@grpc/grpc-js',
+  '@kubernetes/client-node',
+  'commander',
+  'fastify',
+  'node-forge',
+  'pino',
+  'prom-client',
+  'protobufjs',
+  'yaml',
+  'zod',
+];
+/** What these require only for features that we do not use: packages, and the server of grpc-js. */
+const leftOut = [
+  '@fastify/ajv-compiler',
+  '@fastify/fast-json-stringify-compiler',
+  '@grpc/grpc-js/build/src/server',
+  '@grpc/proto-loader',
+  'light-my-request',
+  'thread-stream',
+  'undici',
+];
+
+const [folder, ...programs] = process.argv.slice(2);
+if (folder === undefined) throw new Error('usage: see the top of this file');
+const root = resolve(folder);
+for (const program of programs) await bundle(join(root, program));
+
+async function bundle(program: string): Promise<void> {
+  const [input, dir] = [join(program, 'program.js'), join(program, 'bundle')];
+  const { output } = await build({
+    input,
+    platform: 'node',
+    tsconfig: false,
+    external: isExternal,
+    plugins: [keepPlaces(dir), leaveOut()],
+    // Its generated API of every Kubernetes kind does not say so itself.
+    treeshake: { moduleSideEffects: [{ test: /client-node\/dist\//, sideEffects: false }] },
+    output: {
+      dir,
+      // Node's loader of ES modules is slower, and loads all that a built-in module would load on demand.
+      format: 'cjs',
+      strict: true,
+      entryFileNames: '[name].cjs',
+      chunkFileNames: '[name]-[hash].cjs',
+      comments: false,
+      // V8 keeps the text of all code, at two bytes a letter if one is not ASCII. Stack traces need the names.
+      minify: {
+        compress: { keepNames: { function: true, class: true } },
+        mangle: { keepNames: true },
+        codegen: { asciiOnly: true },
+      },
+    },
+  });
+  const modules = output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
+  writeFileSync(join(dir, 'LICENSES'), licensesOf(modules));
+  const require = "process.getBuiltinModule('node:module').createRequire(import.meta.url)";
+  writeFileSync(input, `${require}('./bundle/program.cjs');\n`);
+}
+
+function isExternal(specifier: string, importer = ''): boolean {
+  const name = /^(@[^/]+\/)?\w[^/]*/.exec(specifier)?.[0];
+  return name !== undefined && importer.startsWith(root) && !joined.includes(name);
+}
+
+function leaveOut(): Plugin {
+  const id = new RegExp(`/node_modules/(${leftOut.join('|')})\\b`);
+  return { name: 'leave-out', load: { filter: { id }, handler: () => 'module.exports = {};' } };
+}
+
+/** A module of ours still finds the files that lie beside it. */
+function keepPlaces(dir: string): Plugin {
+  const handler = (code: string, id: string) => {
+    if (!id.startsWith(root)) return null;
+    const from = (path: string) => JSON.stringify(relative(dir, path));
+    const at = (path: string) => `require('node:path').join(__dirname, ${from(path)})`;
+    return code
+      .replaceAll('import.meta.url', `new URL(${from(id)}, import.meta.url).href`)
+      .replaceAll('import.meta.filename', at(id))
+      .replaceAll('import.meta.dirname', at(dirname(id)));
+  };
+  return { name: 'keep-places', transform: { filter: { code: 'import.meta' }, handler } };
+}
+
+function licensesOf(modules: readonly string[]): string {
+  const packages = modules
+    .flatMap((id) => /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(id)?.[0] ?? [])
+    .filter((path) => existsSync(join(path, 'package.json')));
+  return [...new Set(packages)].sort().map(licenseOf).join('\n');
+}
+
+function licenseOf(path: string): string {
+  const read = (file: string) => readFileSync(join(path, file), 'utf8');
+  const about = JSON.parse(read('package.json')) as Record<'name' | 'version' | 'license', string>;
+  const texts = readdirSync(path).filter((file) => /^(licen[cs]e|notice)/i.test(file));
+  return [`# ${about.name} ${about.version}: ${about.license}\n`, ...texts.map(read)].join('\n');
+}
