@@ -9,6 +9,7 @@ generate() {
   local out=$1
   node scripts/proto-trim.ts proto "$out/trimmed"
   module "$out" spire-api proto $(cd proto && find spire/api -name '*.proto' | LC_ALL=C sort)
+  agent_module "$out"
   module "$out" workload-api proto spiffe/workload/workload.proto
   module "$out" envoy-sds "$out/trimmed,proto" $(cd "$out/trimmed" && find envoy -name '*.proto' | LC_ALL=C sort)
   module "$out" rpc-status proto google/rpc/status.proto spire/api/types/status.proto
@@ -36,6 +37,16 @@ module() {
     --no-delimited --no-service --no-typeurl --force-number --dependency ./runtime.js \
     -r "sigil-$name" $(printf -- '-p %s ' ${includes//,/ }) -o "$out/$name.js" "$@"
   node scripts/proto-types.ts "$out/$name.d.ts" "$includes" "$@"
+}
+
+# The part of spire-api that a running agent serves or calls.
+agent_module() {
+  local out=$1 picked=$1/picked.json
+  local methods=agent.debug.v1.Debug,agent.logger.v1.Logger,DelegatedIdentity,AttestAgent,RenewAgent,PostStatus
+  methods+=,GetBundle,GetFederatedBundle,GetAuthorizedEntries,SyncAuthorizedEntries,BatchNewX509SVID,NewJWTSVID
+  node scripts/proto-pick.ts "$picked" proto "$methods" $(cd proto && find spire/api -name '*.proto' | LC_ALL=C sort)
+  module "$out" spire-agent-api proto "$picked"
+  rm "$picked"
 }
 
 check() {

@@ -1,6 +1,6 @@
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Channel, ClientStream } from '../../common/rpc/contract.ts';
-import { agentService } from '../../common/rpc/services/agent.ts';
+import { agentCalls } from '../../common/rpc/services/agent-calls.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { spire } from '../../proto/gen/spire-api.js';
 import { getBundle } from '../client/server-client.ts';
@@ -46,7 +46,7 @@ async function attestWith(
   csrDer: Uint8Array,
   signal: AbortSignal,
 ): Promise<Attestation> {
-  const stream = channel.open(agentService.AttestAgent, { signal, timeoutMs });
+  const stream = channel.open(agentCalls.AttestAgent, { signal, timeoutMs });
   try {
     await stream.send({
       params: {

@@ -1,3 +1,4 @@
+import { z } from 'zod';
 import type { Command } from '../../common/cli/command.ts';
 import type { ProgramHost } from './run.ts';
 
@@ -9,6 +10,8 @@ export async function loadCommands(
   first: string | undefined,
   host: ProgramHost,
 ): Promise<readonly Command[]> {
+  // Nearly every schema is used once, so a parser compiled for it would only take memory.
+  z.config({ jitless: true });
   const { createRunCommand } = await import('./run.ts');
   const run = createRunCommand(host);
   if (first === 'run') return [run];

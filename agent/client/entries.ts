@@ -1,7 +1,7 @@
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { Channel, ClientStream } from '../../common/rpc/contract.ts';
-import { entryService } from '../../common/rpc/services/entry.ts';
+import { agentCalls } from '../../common/rpc/services/agent-calls.ts';
 import type { RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
 import type { spire } from '../../proto/gen/spire-api.js';
 import type { EntryChanges } from '../manager/cache.ts';
@@ -38,7 +38,7 @@ export async function syncAuthorizedEntries(
   log: Logger,
   signal: AbortSignal,
 ): Promise<EntryChanges> {
-  const stream = channel.open(entryService.SyncAuthorizedEntries, {
+  const stream = channel.open(agentCalls.SyncAuthorizedEntries, {
     signal,
     timeoutMs: syncTimeoutMs,
   });
@@ -58,7 +58,7 @@ export async function getAuthorizedEntries(
 ): Promise<EntryChanges> {
   const request = { output_mask: outputMask };
   const options = { signal, timeoutMs: syncTimeoutMs };
-  const response = await channel.unary(entryService.GetAuthorizedEntries, request, options);
+  const response = await channel.unary(agentCalls.GetAuthorizedEntries, request, options);
   return compareWhole(response.entries, known, log);
 }
 

@@ -1,12 +1,9 @@
 import { hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { Channel } from '../../common/rpc/contract.ts';
-import { agentService } from '../../common/rpc/services/agent.ts';
-import { bundleService } from '../../common/rpc/services/bundle.ts';
+import { agentCalls } from '../../common/rpc/services/agent-calls.ts';
 import { nodeTokenService } from '../../common/rpc/services/fleet.ts';
-import { registrarService, verdictLines } from '../../common/rpc/services/server-registrar.ts';
 import { serverWatchService } from '../../common/rpc/services/server-watch.ts';
-import { svidService } from '../../common/rpc/services/svid.ts';
 import { Secret } from '../../common/secret/secret.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { JwtSvid } from '../../common/spiffe/jwt-svid.ts';
@@ -65,7 +62,7 @@ export class ServerClient {
     try {
       return bundleFromProto(
         await this.#with((channel) =>
-          channel.unary(bundleService.GetFederatedBundle, request, { signal, timeoutMs }),
+          channel.unary(agentCalls.GetFederatedBundle, request, { signal, timeoutMs }),
         ),
       );
     } catch (error) {
@@ -80,7 +77,7 @@ export class ServerClient {
   ): Promise<readonly MintOutcome[]> {
     const params = requests.map(({ entryId, csrDer }) => ({ entry_id: entryId, csr: csrDer }));
     const { results } = await this.#with((channel) =>
-      channel.unary(svidService.BatchNewX509SVID, { params }, { signal, timeoutMs }),
+      channel.unary(agentCalls.BatchNewX509SVID, { params }, { signal, timeoutMs }),
     );
     return results.map(({ status, svid }) => {
       if (svid === null || svid.cert_chain.length === 0) {
@@ -97,7 +94,7 @@ export class ServerClient {
   ): Promise<JwtSvid> {
     const request = { entry_id: entryId, audience };
     const { svid } = await this.#with((channel) =>
-      channel.unary(svidService.NewJWTSVID, request, { signal, timeoutMs }),
+      channel.unary(agentCalls.NewJWTSVID, request, { signal, timeoutMs }),
     );
     if (svid === null || svid.token === '' || svid.issued_at === 0) throw malformedJwt();
     if (svid.expires_at < svid.issued_at) throw malformedJwt();
@@ -113,7 +110,7 @@ export class ServerClient {
   async renewAgent(csrDer: Uint8Array, signal: AbortSignal): Promise<readonly Uint8Array[]> {
     const request = { params: { csr: csrDer } };
     const { svid } = await this.#with((channel) =>
-      channel.unary(agentService.RenewAgent, request, { signal, timeoutMs }),
+      channel.unary(agentCalls.RenewAgent, request, { signal, timeoutMs }),
     );
     if (svid === null || svid.cert_chain.length === 0) {
       throw new SpiffeError('INTERNAL', 'server sent an empty X509-SVID for the agent');
@@ -124,7 +121,7 @@ export class ServerClient {
   async postStatus(agentVersion: string, signal: AbortSignal): Promise<void> {
     const request = { agent_version: agentVersion };
     await this.#with((channel) =>
-      channel.unary(agentService.PostStatus, request, { signal, timeoutMs }),
+      channel.unary(agentCalls.PostStatus, request, { signal, timeoutMs }),
     );
   }
 
@@ -132,6 +129,8 @@ export class ServerClient {
   async explainPod(pod: string, signal: AbortSignal): Promise<string[]> {
     // An operator waits for it, also while the server is away.
     const options = { signal, timeoutMs: 3_000 };
+    const { registrarService, verdictLines } =
+      await import('../../common/rpc/services/server-registrar.ts');
     return verdictLines(
       await this.#with((channel) =>
         channel.unary(registrarService.ExplainOwnPod, { pod }, options),
@@ -186,7 +185,7 @@ export class ServerClient {
 
 /** The server's own bundle; it needs no client certificate. Throws when it is malformed. */
 export async function getBundle(channel: Channel, signal: AbortSignal): Promise<Bundle> {
-  return bundleFromProto(await channel.unary(bundleService.GetBundle, {}, { signal, timeoutMs }));
+  return bundleFromProto(await channel.unary(agentCalls.GetBundle, {}, { signal, timeoutMs }));
 }
 
 /** Counts the calls of a channel, to close it after the last. */

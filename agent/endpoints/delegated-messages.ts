@@ -5,7 +5,7 @@ import type { RegistrationEntry } from '../../common/spiffe/registration-entry.t
 import { pathOf, trustDomainOf, type SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import { trustDomainId } from '../../common/spiffe/trust-domain.ts';
 import { encodeJwks } from '../../common/x509/bundle-document.ts';
-import { spire } from '../../proto/gen/spire-api.js';
+import { spire } from '../../proto/gen/spire-agent-api.js';
 
 const { v1 } = spire.api.agent.delegatedidentity;
 

@@ -1,4 +1,4 @@
-import { spire } from '../../../proto/gen/spire-api.js';
+import { spire } from '../../../proto/gen/spire-agent-api.js';
 import { unary } from './method.ts';
 
 const service = 'spire.api.agent.logger.v1.Logger';

@@ -1,4 +1,4 @@
-import { spire } from '../../../proto/gen/spire-api.js';
+import { spire } from '../../../proto/gen/spire-agent-api.js';
 import { serverStream, unary } from './method.ts';
 
 const service = 'spire.api.agent.delegatedidentity.v1.DelegatedIdentity';

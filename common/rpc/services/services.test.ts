@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import protobuf from 'protobufjs';
 import type { Method } from '../contract.ts';
+import { agentCalls } from './agent-calls.ts';
 import { agentDebugService } from './agent-debug.ts';
 import { agentLoggerService } from './agent-logger.ts';
 import { agentOperatorService } from './agent-operator.ts';
@@ -170,6 +171,18 @@ for (const [file, name, service] of services) {
     assert.deepEqual(described.sort(), declared.sort());
   });
 }
+
+test('what an agent calls is described as in the whole services', () => {
+  const whole = { ...agentService, ...bundleService, ...entryService, ...svidService };
+  const described = ({ kind, path, request, response }: Method<object, object>) => [
+    kind,
+    path,
+    ...[request, response].flatMap((codec) => [codec.encode.toString(), codec.decode.toString()]),
+  ];
+  for (const name of Object.keys(agentCalls) as (keyof typeof agentCalls)[]) {
+    assert.deepEqual(described(agentCalls[name]), described(whole[name]));
+  }
+});
 
 test('every service is reached by a message that its codecs encode and decode', () => {
   for (const [, , service] of services) {
