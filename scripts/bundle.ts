@@ -3,8 +3,8 @@
  *
  * usage: bundle.ts FOLDER PROGRAM…
  */
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
 import { build, type Plugin } from 'rolldown';
 
 /** Any other package is loaded from node_modules, as it is. */
@@ -33,7 +33,7 @@ const leftOut = [
 
 const [folder, ...programs] = process.argv.slice(2);
 if (folder === undefined) throw new Error('usage: see the top of this file');
-const root = resolve(folder);
+const root = realpathSync(folder);
 for (const program of programs) await bundle(join(root, program));
 
 async function bundle(program: string): Promise<void> {
