@@ -19,6 +19,8 @@ generate() {
   module "$out" agent-operator proto sigil/agent/v1/operator.proto
   module "$out" server-watch proto sigil/server/v1/watch.proto
   module "$out" server-registrar proto sigil/server/v1/registrar.proto
+  module "$out" server-mesh proto sigil/server/v1/mesh.proto
+  module "$out" envoy-mesh proto envoy/extract/mesh.proto
   module "$out" spire-plugins proto $(cd proto && find spire/plugin spire/hostservice spire/service -name '*.proto' | LC_ALL=C sort)
   module "$out" goplugin proto sigil/goplugin/v1/goplugin.proto
   module "$out" server-enrollment proto sigil/enrollment/v1/enrollment.proto

@@ -42,6 +42,12 @@ export interface CheckHost {
   readonly signal: AbortSignal;
   /** By cluster: what other parts of the program do with the plugin's credentials. */
   readonly otherRights?: ReadonlyMap<string, readonly NeededRight[]>;
+  /** What other parts of the program look at with them. */
+  readonly otherChecks?: (cluster: string, api: ClusterReader) => Promise<readonly Finding[]>;
+}
+
+export interface ClusterReader {
+  get(path: string, signal: AbortSignal): Promise<unknown>;
 }
 
 /** Findings about one thing. */

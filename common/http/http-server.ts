@@ -43,8 +43,10 @@ export interface HttpServerOptions {
   readonly routes: Readonly<Record<string, HttpHandler>>;
   /** For every other path; without it they are answered with 404. */
   readonly fallback?: HttpHandler;
-  /** Hands bodies of at most 64 KiB to the handlers; otherwise they are read and dropped. */
+  /** Hands bodies to the handlers; otherwise they are read and dropped. */
   readonly acceptBodies?: boolean;
+  /** Default 64 KiB. */
+  readonly longestBodyBytes?: number;
   /** Default 256: probes and scrapers need a handful. */
   readonly mostConnections?: number;
   /** Of one address, or of one IPv6 /64. Default: a quarter of all. */
@@ -136,7 +138,7 @@ function createApp(options: HttpServerOptions): FastifyInstance {
   };
   const settings = {
     logger: false,
-    bodyLimit: 64 * 1024,
+    bodyLimit: options.longestBodyBytes ?? 64 * 1024,
     requestTimeout: requestMs,
     connectionTimeout: idleMs,
     keepAliveTimeout: idleMs,

@@ -30,6 +30,7 @@ import {
   metricsServiceName,
 } from './plugin-host-services.ts';
 import { pluginConfigService, pluginConfigServiceName } from './plugin-protocol.ts';
+import { meshService } from './server-mesh.ts';
 import {
   bundlePublisherService,
   credentialComposerService,
@@ -91,6 +92,7 @@ const services: readonly [file: string, name: string, service: Service][] = [
   ],
   ['spire/api/agent/debug/v1/debug.proto', 'spire.agent.debug.v1.Debug', agentDebugService],
   ['sigil/agent/v1/operator.proto', 'sigil.agent.v1.Operator', agentOperatorService],
+  ['sigil/server/v1/mesh.proto', 'sigil.server.v1.Mesh', meshService],
   ['sigil/server/v1/registrar.proto', 'sigil.server.v1.Registrar', registrarService],
   ['sigil/server/v1/watch.proto', 'sigil.server.v1.Watch', serverWatchService],
   ['sigil/fleet/v1/fleet.proto', 'sigil.fleet.v1.NodeToken', nodeTokenService],

@@ -1,0 +1,43 @@
+/** Connections of one kind that one sidecar saw; `mesh.proto` explains the fields. */
+export interface ConnectionTotal {
+  readonly pod: string;
+  readonly outcome: string;
+  readonly address: string;
+  readonly port: number;
+  readonly own_id: string;
+  readonly peer_id: string;
+  readonly detail: string;
+  readonly count: number;
+  readonly last_seen_ms: number;
+}
+
+export const outcomes = [
+  'mtls',
+  'plain',
+  'refused',
+  'handshake_failed',
+  'port_closed',
+  'sent_plain',
+] as const;
+
+export const longestDetail = 200;
+export const longestSpiffeId = 2048;
+
+export function keyOfTotal({
+  pod,
+  outcome,
+  address,
+  port,
+  peer_id: peerId,
+}: ConnectionTotal): string {
+  return `${pod} ${outcome} ${address} ${port} ${peerId}`;
+}
+
+/** Sets a value as the newest, and forgets the oldest beyond `most`. */
+export function keepNewest<T>(map: Map<string, T>, key: string, value: T, most: number): void {
+  map.delete(key);
+  map.set(key, value);
+  if (map.size <= most) return;
+  const [oldest = ''] = map.keys();
+  map.delete(oldest);
+}

@@ -1,0 +1,121 @@
+import { hash } from 'node:crypto';
+
+/** An address that sidecars call with mTLS, and who may answer there. */
+export interface Destination {
+  readonly namespace: string;
+  readonly address: string;
+  readonly port: number;
+  readonly spiffe_ids: readonly string[];
+}
+
+/** The namespaces whose destinations the sidecars of one namespace get. */
+interface Scope {
+  readonly namespaces: readonly string[];
+}
+
+/** A row with neither value stands for a removal. */
+export interface Row {
+  readonly key: string;
+  readonly destination?: Destination | null;
+  readonly scope?: Scope | null;
+}
+
+/** Also the name of its listener, in which Envoy's statistics allow no colon. */
+export function destinationKey(address: string, port: number): string {
+  return `${address.replaceAll(':', '.')}_${port}`;
+}
+
+export function scopeKey(namespace: string): string {
+  return `scope/${namespace}`;
+}
+
+/** The table of a cluster's mesh, as the server makes it and each agent mirrors it. */
+export class Table {
+  readonly #rows = new Map<string, Row>();
+  readonly #followers = new Set<(keys: readonly string[]) => void>();
+  #digest = 0n;
+  #isComplete = false;
+
+  /** Depends on the rows alone; empty until the first change. */
+  get version(): string {
+    return this.#isComplete ? this.#digest.toString(36) : '';
+  }
+
+  get size(): number {
+    return this.#rows.size;
+  }
+
+  keys(): Iterable<string> {
+    return this.#rows.keys();
+  }
+
+  get(key: string): Row | undefined {
+    return this.#rows.get(key);
+  }
+
+  /** The destination under this key, if the sidecars of the namespace get it. */
+  findFor(namespace: string, key: string): Destination | undefined {
+    const destination = this.get(key)?.destination ?? undefined;
+    const scope = this.get(scopeKey(namespace))?.scope;
+    return destination && scope?.namespaces.includes(destination.namespace) !== false
+      ? destination
+      : undefined;
+  }
+
+  /** Applies all rows at once. The first change must bring the whole table. */
+  change(rows: Iterable<Row>): void {
+    const keys: string[] = [];
+    for (const row of rows) {
+      const digest = digestOf(row);
+      const difference = digest ^ digestOf(this.get(row.key));
+      if (difference === 0n) continue;
+      this.#digest ^= difference;
+      if (digest === 0n) this.#rows.delete(row.key);
+      else this.#rows.set(row.key, row);
+      keys.push(row.key);
+    }
+    if (this.#isComplete && keys.length === 0) return;
+    this.#isComplete = true;
+    for (const follower of this.#followers) follower(keys);
+  }
+
+  /**
+   * Yields all keys once the table is complete, then the keys that changed while the reader was busy.
+   * Ends with the signal.
+   */
+  async *changes(signal: AbortSignal): AsyncGenerator<ReadonlySet<string>, void> {
+    let pending = this.#isComplete ? new Set(this.keys()) : undefined;
+    let resume = () => {};
+    const wake = () => resume();
+    const follower = (keys: readonly string[]) => {
+      pending ??= new Set();
+      for (const key of keys) pending.add(key);
+      wake();
+    };
+    this.#followers.add(follower);
+    signal.addEventListener('abort', wake);
+    try {
+      while (!signal.aborted) {
+        const keys = pending;
+        pending = undefined;
+        if (keys === undefined) await new Promise<void>((resolve) => (resume = resolve));
+        else yield keys;
+      }
+    } finally {
+      this.#followers.delete(follower);
+      signal.removeEventListener('abort', wake);
+    }
+  }
+}
+
+function digestOf(row: Row | undefined): bigint {
+  const { key, destination, scope } = row ?? {};
+  if (!destination && !scope) return 0n;
+  const text = JSON.stringify([
+    key,
+    destination?.namespace,
+    destination?.spiffe_ids,
+    scope?.namespaces,
+  ]);
+  return BigInt(`0x${hash('sha256', text).slice(0, 32)}`);
+}

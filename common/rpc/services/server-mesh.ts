@@ -1,0 +1,26 @@
+import { sigil } from '../../../proto/gen/server-mesh.js';
+import { serverStream, unary } from './method.ts';
+
+const service = 'sigil.server.v1.Mesh';
+const { v1 } = sigil.server;
+
+/** The methods of `sigil.server.v1.Mesh`. */
+export const meshService = {
+  WatchTable: serverStream(`${service}/WatchTable`, v1.WatchTableRequest, v1.TableChange),
+  ReportConnections: unary(
+    `${service}/ReportConnections`,
+    v1.ReportConnectionsRequest,
+    v1.ReportConnectionsResponse,
+  ),
+  ListPods: serverStream(`${service}/ListPods`, v1.MeshListRequest, v1.MeshPods),
+  ListConnections: serverStream(
+    `${service}/ListConnections`,
+    v1.MeshListRequest,
+    v1.MeshConnections,
+  ),
+  ExplainCall: unary(`${service}/ExplainCall`, v1.ExplainCallRequest, v1.ExplainCallResponse),
+};
+
+export type TableChange = InstanceType<typeof v1.TableChange>;
+export type MeshPod = InstanceType<typeof v1.MeshPod>;
+export type MeshConnection = InstanceType<typeof v1.MeshConnection>;
