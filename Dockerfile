@@ -19,6 +19,10 @@ RUN npm run build \
 
 FROM ${NODE_IMAGE} AS sigil
 ENV NODE_ENV=production
+# For the mesh's redirection and its CNI plugin. A base without apt must bring them, or does without the mesh.
+RUN if command -v apt-get >/dev/null; then \
+    apt-get update -qq && apt-get install -y -qq --no-install-recommends nftables jq >/dev/null && rm -rf /var/lib/apt/lists/*; \
+  fi
 COPY --from=build /build/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
 COPY --from=build /build/package.json /build/LICENSE /opt/sigil/
 COPY --from=build /build/docs/configuration /opt/sigil/docs/configuration
@@ -34,6 +38,7 @@ ENTRYPOINT ["/usr/local/bin/sigil-server"]
 CMD ["run", "-config", "/etc/sigil/server.conf"]
 
 FROM sigil AS agent
+COPY agent/mesh/node/ /usr/local/bin/
 RUN install -d /var/lib/sigil /run/sigil
 ENTRYPOINT ["/usr/local/bin/sigil-agent"]
 CMD ["run", "-config", "/etc/sigil/agent.conf"]

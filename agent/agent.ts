@@ -39,16 +39,18 @@ async function start(context: AgentContext): Promise<RunningAgent> {
   const sockets = await bindSockets(context);
   const storage = await openDataDirectory(context);
   const plugins = await startPlugins(context);
+  const mesh = context.config.serveMesh ? await import('./rooms/mesh.ts') : undefined;
 
   // The identities of workloads: synced from the server, then matched to callers.
   const server = createServerConnection(context);
   const identities = startIdentities(context, server, plugins);
   const workloads = startWorkloads(context, server, identities, plugins);
+  const sidecarMethods = mesh?.startMesh(context, server, workloads) ?? [];
 
   // The agent's own identity: attests the node, and connects to the server with each new X509-SVID.
   startNode(context, storage, plugins, server, identities, workloads);
 
-  sockets.public?.serve(publicMethods(context, identities, workloads));
+  sockets.public?.serve([...publicMethods(context, identities, workloads), ...sidecarMethods]);
   if (sockets.admin !== undefined) {
     const { adminMethods } = await import('./endpoints/admin-methods.ts');
     sockets.admin.serve(adminMethods(context, identities, workloads, server.client));

@@ -65,6 +65,7 @@ const agentBlockSchema = z.strictObject({
   admin_socket_path: z.string().optional(),
   disable_workload_api: z.boolean().optional(),
   disable_sds_api: z.boolean().optional(),
+  serve_mesh: z.boolean().optional(),
   insecure_bootstrap: z.boolean().optional(),
   trust_bundle_path: z.string().optional(),
   trust_bundle_url: z.string().optional(),

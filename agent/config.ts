@@ -29,6 +29,7 @@ export interface AgentConfig extends Bootstrap {
   readonly adminSocketPath: string | undefined;
   readonly serveWorkloadApi: boolean;
   readonly serveSds: boolean;
+  readonly serveMesh: boolean;
   readonly log: LogConfig;
   /** Selector prefixes that may be logged for callers without identity. */
   readonly logSelectors: readonly string[];
@@ -135,6 +136,7 @@ function resolveConfig(
     server: resolveServer(agent, check),
     serveWorkloadApi: agent.disable_workload_api !== true,
     serveSds: agent.disable_sds_api !== true,
+    serveMesh: agent.serve_mesh === true,
     ...resolveBootstrap(agent, check),
     log: resolveLog(agent, (key, message) => check(false, key, message)),
     logSelectors: agent.log_selectors,

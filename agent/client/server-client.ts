@@ -1,6 +1,6 @@
 import { hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
-import type { Channel } from '../../common/rpc/contract.ts';
+import type { Channel, Init, Method } from '../../common/rpc/contract.ts';
 import { agentCalls } from '../../common/rpc/services/agent-calls.ts';
 import { nodeTokenService } from '../../common/rpc/services/fleet.ts';
 import { serverWatchService } from '../../common/rpc/services/server-watch.ts';
@@ -160,19 +160,36 @@ export class ServerClient {
    * Resolves when the server ends the watch. Throws UNIMPLEMENTED with a SPIRE server. The watch
    * keeps its connection open: abort it after `use`.
    */
-  async watchChanges(onNotice: () => void, signal: AbortSignal): Promise<void> {
+  watchChanges(onNotice: () => void, signal: AbortSignal): Promise<void> {
+    return this.watch(serverWatchService.WatchChanges, {}, onNotice, signal);
+  }
+
+  /** The same for any method that streams answers to one request. */
+  async watch<Request, Response>(
+    method: Method<Request, Response>,
+    request: Init<Request>,
+    onMessage: (message: Response) => void,
+    signal: AbortSignal,
+  ): Promise<void> {
     await this.#with(async (channel) => {
-      const options = { signal, timeoutMs: watchTimeoutMs };
-      const stream = channel.open(serverWatchService.WatchChanges, options);
+      const stream = channel.open(method, { signal, timeoutMs: watchTimeoutMs });
       try {
-        await stream.send({});
+        await stream.send(request);
         stream.end();
-        const notices = stream.messages[Symbol.asyncIterator]();
-        while ((await notices.next()).done !== true) onNotice();
+        for await (const message of stream.messages) onMessage(message);
       } finally {
         stream.cancel();
       }
     });
+  }
+
+  /** For the methods of parts that are loaded only when they are configured. */
+  call<Request, Response>(
+    method: Method<Request, Response>,
+    request: Init<Request>,
+    signal: AbortSignal,
+  ): Promise<Response> {
+    return this.#with((channel) => channel.unary(method, request, { signal, timeoutMs }));
   }
 
   async #with<T>(run: (channel: Channel) => Promise<T>): Promise<T> {

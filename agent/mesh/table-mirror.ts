@@ -1,0 +1,78 @@
+import { Alarm } from '../../common/clock/alarm.ts';
+import { Backoff } from '../../common/clock/backoff.ts';
+import type { Clock } from '../../common/clock/clock.ts';
+import { hasCode } from '../../common/errors/spiffe-error.ts';
+import type { Logger } from '../../common/log/logger.ts';
+import { Table, type Row } from '../../common/mesh/table.ts';
+import type { TableChange } from '../../common/rpc/services/server-mesh.ts';
+
+interface TableMirrorOptions {
+  /** Resolves when the server ends the watch. */
+  readonly watch: (
+    version: string,
+    onChange: (change: TableChange) => void,
+    signal: AbortSignal,
+  ) => Promise<void>;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Follows the server's table. Only a whole change counts; without a server the table stays as it is. */
+export class TableMirror {
+  readonly table = new Table();
+  readonly #options: TableMirrorOptions;
+  readonly #alarm: Alarm;
+  #attempt = new AbortController();
+  #isFailing = false;
+
+  constructor(options: TableMirrorOptions) {
+    this.#options = options;
+    this.#alarm = new Alarm(options.clock);
+  }
+
+  /** Starts the watch, or moves it to the agent's new connection. */
+  connected(): void {
+    this.#attempt.abort();
+    this.#alarm.ring();
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { watch, log } = this.#options;
+    const backoff = new Backoff({ initialMs: 100, maxMs: 3_000 });
+    signal.addEventListener('abort', () => this.#attempt.abort(), { once: true });
+    for (let pauseMs = longPauseMs; ;) {
+      await this.#alarm.wait(pauseMs, signal);
+      const attempt = (this.#attempt = new AbortController());
+      try {
+        await watch(this.table.version, this.#receiver(backoff), attempt.signal);
+        pauseMs = backoff.next();
+      } catch (error) {
+        if (attempt.signal.aborted) continue;
+        pauseMs = hasCode(error, 'UNIMPLEMENTED', 'FAILED_PRECONDITION')
+          ? longPauseMs
+          : backoff.next();
+        if (!this.#isFailing)
+          log.warn('The mesh table cannot be followed; sidecars keep what they have', { error });
+        this.#isFailing = true;
+      }
+    }
+  }
+
+  #receiver(backoff: Backoff): (change: TableChange) => void {
+    const { table } = this;
+    const rows = new Map<string, Row>();
+    return (change) => {
+      if (change.replaces_all) for (const key of table.keys()) rows.set(key, { key });
+      for (const row of change.rows) rows.set(row.key, row);
+      if (change.version === '') return;
+      const isNews = this.#isFailing || table.version === '';
+      table.change(rows.values());
+      rows.clear();
+      backoff.reset();
+      this.#isFailing = false;
+      if (isNews) this.#options.log.info('The mesh table is complete', { count: table.size });
+    };
+  }
+}
+
+const longPauseMs = 60_000;

@@ -1,0 +1,45 @@
+import type { Call, ServedMethod } from '../../common/rpc/contract.ts';
+import { meshService } from '../../common/rpc/services/server-mesh.ts';
+import { createSidecarServices } from '../../sds/mesh/service.ts';
+import type { AgentContext } from '../context.ts';
+import { ConnectionCounts } from '../mesh/connection-counts.ts';
+import { sidecarPod } from '../mesh/sidecar-pod.ts';
+import { TableMirror } from '../mesh/table-mirror.ts';
+import type { ServerConnection } from './server-connection.ts';
+import type { Workloads } from './workloads.ts';
+
+/** Brings the server's table to injected sidecars, and their connections to the server. */
+export function startMesh(
+  context: AgentContext,
+  server: ServerConnection,
+  { callers, serving }: Workloads,
+): readonly ServedMethod[] {
+  const { clock, run } = context;
+  const { client } = server;
+  const log = context.log.child({ subsystem_name: 'mesh' });
+  const mirror = new TableMirror({
+    watch: (version, onChange, signal) =>
+      client.watch(meshService.WatchTable, { version }, onChange, signal),
+    clock,
+    log,
+  });
+  const connections = new ConnectionCounts({
+    report: async (totals, signal) =>
+      (await client.call(meshService.ReportConnections, { totals }, signal)).server_run,
+    clock,
+    log,
+  });
+  for (const part of [mirror, connections]) {
+    server.on('connected', () => part.connected());
+    server.on('dialled', () => part.connected());
+    run(part);
+  }
+  const podOf = async ({ peer, signal }: Call) => {
+    await serving.wait(holdMs, signal);
+    return sidecarPod((await callers.find(peer)).selectors);
+  };
+  return createSidecarServices({ podOf, table: mirror.table, connections, clock, log });
+}
+
+/** How long a stream may wait for the first sync. */
+const holdMs = 30_000;

@@ -1,0 +1,48 @@
+import { scopeKey, type Table } from '../../common/mesh/table.ts';
+import { listenerOf, type EncodedListener } from './listener.ts';
+
+interface ListenerUpdate {
+  readonly nonce: string;
+  readonly listeners: readonly EncodedListener[];
+  readonly removed: readonly string[];
+}
+
+/**
+ * What one Envoy holds, and so what it must be sent. Unlike secrets, all listeners go in one response:
+ * Envoy opens its ports after the first.
+ */
+export class ListenerDelta {
+  readonly #namespace: string;
+  readonly #versions: Map<string, string>;
+  #responses = 0;
+
+  /** `held` has the names and versions from an earlier stream. */
+  constructor(namespace: string, held: Iterable<readonly [string, string]>) {
+    this.#namespace = namespace;
+    this.#versions = new Map(held);
+  }
+
+  /** Undefined when the changed keys do not concern this Envoy. */
+  next(table: Table, changed: ReadonlySet<string>): ListenerUpdate | undefined {
+    const isFirst = this.#responses === 0;
+    const concernsAll = isFirst || changed.has(scopeKey(this.#namespace));
+    const listeners: EncodedListener[] = [];
+    const removed: string[] = [];
+    for (const key of concernsAll
+      ? new Set([...table.keys(), ...this.#versions.keys()])
+      : changed) {
+      const destination = table.findFor(this.#namespace, key);
+      const listener = destination && listenerOf(destination);
+      if (listener?.version === this.#versions.get(key)) continue;
+      if (listener === undefined) {
+        this.#versions.delete(key);
+        removed.push(key);
+      } else {
+        this.#versions.set(key, listener.version);
+        listeners.push(listener);
+      }
+    }
+    if (!isFirst && listeners.length + removed.length === 0) return undefined;
+    return { nonce: String(++this.#responses), listeners, removed };
+  }
+}
