@@ -10,6 +10,7 @@ import { healthChecks, startDiagnostics } from './rooms/diagnostics.ts';
 import { startEnrollment } from './rooms/enrollment.ts';
 import { startFederation } from './rooms/federation.ts';
 import { startFleet } from './rooms/fleet.ts';
+import { startMesh } from './rooms/mesh.ts';
 import { startPruning } from './rooms/pruning.ts';
 import { startRegistrar } from './rooms/registrar.ts';
 import { startRegistration } from './rooms/registration.ts';
@@ -44,6 +45,7 @@ async function start(context: ServerContext): Promise<RunningServer> {
   const attestation = await startAttestation(context, memory, authority, enrollment, tokens);
   const registration = startRegistration(context, memory, attestation);
   const federation = startFederation(context, memory, authority);
+  const registrar = startRegistrar(context, memory, attestation, federation);
   const rooms: readonly Room[] = [
     memory,
     authority,
@@ -53,7 +55,8 @@ async function start(context: ServerContext): Promise<RunningServer> {
     startSvids(context, memory, authority, registration),
     startBundles(context, memory, authority),
     federation,
-    startRegistrar(context, memory, attestation, federation),
+    registrar,
+    startMesh(context, attestation, registrar),
     startFleet(context, memory, authority, attestation, tokens),
     startDiagnostics(context, memory, authority),
   ];

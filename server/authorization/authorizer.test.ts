@@ -16,6 +16,7 @@ import { localAuthorityService } from '../../common/rpc/services/local-authority
 import { serverDebugService } from '../../common/rpc/services/server-debug.ts';
 import { serverEnrollmentService } from '../../common/rpc/services/server-enrollment.ts';
 import { serverLoggerService } from '../../common/rpc/services/server-logger.ts';
+import { meshService } from '../../common/rpc/services/server-mesh.ts';
 import { registrarService } from '../../common/rpc/services/server-registrar.ts';
 import { serverWatchService } from '../../common/rpc/services/server-watch.ts';
 import { svidService } from '../../common/rpc/services/svid.ts';
@@ -34,6 +35,7 @@ const methods = [
   ...Object.values(serverDebugService),
   ...Object.values(serverLoggerService),
   ...Object.values(registrarService),
+  ...Object.values(meshService),
   ...Object.values(serverWatchService),
   ...Object.values(serverEnrollmentService),
   ...Object.values(nodeTokenService),
@@ -108,6 +110,8 @@ const groups: readonly [readonly Caller[], readonly string[]][] = [
       'SVID/BatchNewWITSVID',
       'Watch/WatchChanges',
       'Registrar/ExplainOwnPod',
+      'Mesh/WatchTable',
+      'Mesh/ReportConnections',
       'NodeToken/IssueNodeToken',
     ],
   ],

@@ -85,6 +85,13 @@ const services: Readonly<Record<string, Rules>> = {
     RevokeWITAuthority: operators,
   },
   'sigil.server.v1.Watch': { WatchChanges: agents },
+  'sigil.server.v1.Mesh': {
+    WatchTable: agents,
+    ReportConnections: agents,
+    ListPods: operators,
+    ListConnections: operators,
+    ExplainCall: operators,
+  },
   'sigil.server.v1.Registrar': {
     Plan: operators,
     Adopt: operators,

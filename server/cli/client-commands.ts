@@ -47,6 +47,7 @@ import {
 import { healthcheck } from './healthcheck.ts';
 import { jwtMint } from './jwt-mint.ts';
 import { localAuthorityCommands } from './local-authority.ts';
+import { meshCommands } from './mesh-commands.ts';
 import { registrationAdopt, registrationPlan } from './registration-commands.ts';
 import { tokenGenerate } from './token.ts';
 import { upstreamAuthorityRevoke, upstreamAuthorityTaint } from './upstream-authority.ts';
@@ -100,6 +101,7 @@ export const clientCommands: readonly Command[] = [
   jwtMint,
   ...localAuthorityCommands,
   ...loggerCommands(serverLoggerService, { flags: socketFlags, connect: withServer }),
+  ...meshCommands,
   registrationAdopt,
   registrationPlan,
   tokenGenerate,

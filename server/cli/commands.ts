@@ -10,6 +10,8 @@ export async function loadCommands(
     const { createRunCommand } = await import('./run.ts');
     return [createRunCommand(host)];
   }
+  const { webhookRun } = await import('./webhook-run.ts');
+  if (first === 'webhook') return [webhookRun(host)];
   const [{ completionCommands }, { createRunCommand }, { clientCommands }, ...own] =
     await Promise.all([
       import('../../common/cli/completion.ts'),
@@ -37,6 +39,7 @@ export async function loadCommands(
     k8sCheck,
     restoreCommand,
     validate,
+    webhookRun(host),
   ];
   commands.push(...completionCommands('sigil-server', () => commands));
   return commands;

@@ -1,4 +1,5 @@
 import { createK8sCheck } from '../../common/cli/k8s-check.ts';
+import { checkMesh } from '../mesh/check.ts';
 import { registrarRights } from '../registrar/needed-rights.ts';
 import { configFlags, loadConfig } from './config-flags.ts';
 
@@ -6,5 +7,15 @@ import { configFlags, loadConfig } from './config-flags.ts';
 export const k8sCheck = createK8sCheck(configFlags, async (flags, io) => {
   const { config, plugins } = await loadConfig(flags, io);
   const otherRights = new Map(config.registration.map((one) => [one.name, registrarRights(one)]));
-  return { check: (host) => plugins.check({ ...host, otherRights }) };
+  const hasMesh = (cluster: string) =>
+    config.registration.some(({ name, mesh }) => name === cluster && mesh !== undefined);
+  return {
+    check: (host) =>
+      plugins.check({
+        ...host,
+        otherRights,
+        otherChecks: async (cluster, api) =>
+          hasMesh(cluster) ? checkMesh(cluster, api, host.clock.now(), host.signal) : [],
+      }),
+  };
 });

@@ -2,9 +2,11 @@ import { Alarm } from '../../common/clock/alarm.ts';
 import type { Clock } from '../../common/clock/clock.ts';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { KubeClient } from '../../common/kube/kube-client.ts';
+import type { KubeObject } from '../../common/kube/kube-object.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { Datastore } from '../datastore/datastore.ts';
 import { ClusterView } from './cluster-view.ts';
+import type { Kind } from './kinds.ts';
 import { Lease } from './lease.ts';
 import { Model } from './model/model.ts';
 import type { Situation } from './plan/situation.ts';
@@ -26,12 +28,24 @@ interface ClusterRegistrarOptions extends Omit<Situation, 'model'> {
   readonly metrics: RegistrarMetrics;
 }
 
+/** Lets the mesh share the watches of a registrar. */
+interface ClusterObserver {
+  object(kind: Kind, key: string, object: KubeObject | undefined): void;
+  /** The SPIFFE IDs that are wanted for a subject, `KIND/KEY`. */
+  identities(subject: string, ids: readonly string[]): void;
+  /** More lines for `explain -pod`. */
+  explainPod(key: string): readonly Readonly<Record<'source' | 'reason' | 'message', string>>[];
+}
+
 /**
  * Registers one cluster. Every server follows the cluster, so each can explain and take over at once;
  * the holder of the lease writes. Lease, entries and statuses have a loop each, and none waits for another.
  */
 export class ClusterRegistrar {
   readonly name: string;
+  readonly client: ClusterRegistrarOptions['client'];
+  /** To be set before `run`. */
+  observer: ClusterObserver | undefined;
   readonly #options: ClusterRegistrarOptions;
   readonly #situation: Situation;
   readonly #view: ClusterView;
@@ -45,7 +59,13 @@ export class ClusterRegistrar {
 
   constructor(options: ClusterRegistrarOptions) {
     const { settings, client, store, clock, metrics } = options;
-    const model = new Model(settings);
+    const model = new Model(settings, (subject, wishes) =>
+      this.observer?.identities(
+        subject,
+        wishes.flatMap((wish) => (wish.kind === 'wanted' ? wish.entry.spiffeId : [])),
+      ),
+    );
+    this.client = client;
     this.name = settings.name;
     this.#options = options;
     this.#situation = { ...options, model };
@@ -62,7 +82,8 @@ export class ClusterRegistrar {
       objects: model.objects,
       client,
       clock,
-      onObject: (kind) => {
+      onObject: (kind, key, object) => {
+        this.observer?.object(kind, key, object);
         if (model.objects.stale.size > 0 || kind === 'Namespace') this.#wake();
       },
       onState: () => this.#viewChanged(),

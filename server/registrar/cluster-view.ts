@@ -11,7 +11,7 @@ interface ClusterViewOptions {
   readonly objects: ClusterObjects;
   readonly client: Pick<KubeClient, 'get' | 'watch'>;
   readonly clock: Clock;
-  readonly onObject: (kind: Kind) => void;
+  readonly onObject: (kind: Kind, key: string, object: KubeObject | undefined) => void;
   readonly onState: () => void;
 }
 
@@ -25,7 +25,7 @@ export class ClusterView {
         const members = objects.podMembers;
         objects.set(kind, key, object);
         if (objects.podMembers !== members) this.#watches.get('Pod')?.relist();
-        tell(kind);
+        tell(kind, key, object);
       };
       this.#watches.set(
         kind,
@@ -57,9 +57,10 @@ export class ClusterView {
 }
 
 /** The kinds that these settings make the registrar list and watch. */
-export function kindsFor({ accountId, resources }: ClusterSettings): readonly Kind[] {
+export function kindsFor({ accountId, resources, mesh }: ClusterSettings): readonly Kind[] {
   const kinds: Kind[] = [...resources];
   if (accountId !== undefined) kinds.push('ServiceAccount');
   if (resources.includes('ClusterSPIFFEID')) kinds.push('EndpointSlice');
+  if (mesh !== undefined) kinds.push('Service');
   return kinds.length > resources.length ? [...kinds, 'Namespace', 'Node', 'Pod'] : kinds;
 }

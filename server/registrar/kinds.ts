@@ -12,6 +12,7 @@ export const collections = {
   ServiceAccount: { path: '/api/v1/serviceaccounts', metadataOnly: true },
   Node: { path: '/api/v1/nodes' },
   Pod: { path: '/api/v1/pods' },
+  Service: { path: '/api/v1/services' },
   EndpointSlice: { path: '/apis/discovery.k8s.io/v1/endpointslices' },
   ClusterSPIFFEID: custom('clusterspiffeids'),
   ClusterStaticEntry: custom('clusterstaticentries'),

@@ -3,21 +3,24 @@ import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { parseSpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import { parseTemplate, type Template } from '../../common/template/template.ts';
+import { meshBlockSchema, resolveMesh, type MeshSettings } from '../mesh/mesh-config.ts';
 import { checkWorkload } from '../registration/entry-rules.ts';
 import { resourceKinds, type ResourceKind } from './kinds.ts';
 import { checkNamesCluster } from './templates/cluster-name.ts';
 import { accountData } from './templates/template-data.ts';
 
+export const defaultAccountId =
+  'spiffe://{{ .TrustDomain }}/ns/{{ .Namespace }}/sa/{{ .ServiceAccount }}';
+
 const clusterSchema = z.strictObject({
   dry_run: z.boolean().default(false),
   service_accounts: z.boolean().default(true),
-  account_id_template: z
-    .string()
-    .default('spiffe://{{ .TrustDomain }}/ns/{{ .Namespace }}/sa/{{ .ServiceAccount }}'),
+  account_id_template: z.string().default(defaultAccountId),
   system_namespaces: z
     .array(z.string())
     .default(['^kube-', '^openshift(-|$)', '^(sigil|spire|spire-server|spire-system)$']),
   resources: z.array(z.enum(resourceKinds)).default([...resourceKinds]),
+  mesh: meshBlockSchema.optional(),
   // The rest are settings of spire-controller-manager.
   ignore_namespaces: z.array(z.string()).default(['kube-system', 'kube-public', 'spire-system']),
   class_name: z.string().default(''),
@@ -49,6 +52,8 @@ export interface ClusterSettings {
   readonly accountId: Template | undefined;
   readonly systemNamespaces: readonly RegExp[];
   readonly resources: readonly ResourceKind[];
+  /** Undefined for a cluster without a mesh. */
+  readonly mesh: MeshSettings | undefined;
   readonly ignoredNamespaces: readonly RegExp[];
   readonly className: string;
   readonly watchesClassless: boolean;
@@ -83,6 +88,7 @@ export function resolveRegistration(
         : undefined,
       systemNamespaces: parse('system_namespaces', parsePatterns),
       resources: given.resources,
+      mesh: parse('mesh', (mesh) => mesh && resolveMesh(mesh, trustDomain)),
       ignoredNamespaces: parse('ignore_namespaces', parsePatterns),
       className: given.class_name,
       watchesClassless: given.watch_classless,

@@ -10,6 +10,10 @@ import type { AttestationRoom } from './attestation.ts';
 import type { FederationRoom } from './federation.ts';
 import type { Room } from './room.ts';
 
+export interface RegistrarRoom extends Room {
+  readonly registrars: readonly ClusterRegistrar[];
+}
+
 /**
  * Makes entries from the objects of Kubernetes clusters. It neither waits for an API server nor
  * touches readiness. Throws CONFIG_INVALID for a cluster that k8s_psat does not have.
@@ -19,13 +23,14 @@ export function startRegistrar(
   memory: Memory,
   attestation: AttestationRoom,
   federation: FederationRoom,
-): Room {
+): RegistrarRoom {
   const { clock, config, lifecycle } = context;
   const registrars =
     config.registration.length === 0
       ? []
       : createRegistrars(context, memory, attestation, federation);
   return {
+    registrars,
     methods: registrarApi({ registrars, entries: memory.entries, agents: attestation.agents }),
     onServing() {
       for (const registrar of registrars) {

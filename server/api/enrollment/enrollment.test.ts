@@ -89,8 +89,10 @@ test('ENR-3 an enrollment token is no credential for any method of agents', asyn
     'NewJWTSVID',
     'PostStatus',
     'RenewAgent',
+    'ReportConnections',
     'SyncAuthorizedEntries',
     'WatchChanges',
+    'WatchTable',
   ]);
 });
 

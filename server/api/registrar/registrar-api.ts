@@ -10,6 +10,7 @@ import { callerIdOf } from '../../authorization/caller.ts';
 import type { ClusterRegistrar } from '../../registrar/cluster-registrar.ts';
 import { wholePlan, type WholePlan } from '../../registrar/plan/whole-plan.ts';
 import { explainPod } from '../../registrar/report/explain-pod.ts';
+import { pagesOf } from '../pages-of.ts';
 
 interface RegistrarApiOptions {
   readonly registrars: readonly ClusterRegistrar[];
@@ -84,7 +85,9 @@ async function explain(
   if (pod === undefined || !maySee(nodes.get(pod.node)?.metadata.uid ?? '')) {
     throw new SpiffeError('NOT_FOUND', `pod ${JSON.stringify(key)} is not known`);
   }
-  return { verdicts: explainPod(situation, pod) };
+  return {
+    verdicts: [...explainPod(situation, pod), ...(registrar.observer?.explainPod(key) ?? [])],
+  };
 }
 
 function stepMessages({ entries, federation }: WholePlan) {
@@ -112,18 +115,3 @@ function originMessage({ id, origin }: RegistrationEntry) {
     { entry_id: id, cluster: owner, source, placed: nodes !== undefined, nodes: nodes ?? [] },
   ];
 }
-
-/** At least one page, each well below the size that a client accepts. */
-function* pagesOf<T>(items: readonly T[]): Generator<T[]> {
-  let [page, size]: [T[], number] = [[], 0];
-  for (const item of items) {
-    page.push(item);
-    size += JSON.stringify(item).length;
-    if (size < pageBytes) continue;
-    yield page;
-    [page, size] = [[], 0];
-  }
-  yield page;
-}
-
-const pageBytes = 256 * 1024;

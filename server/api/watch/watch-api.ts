@@ -36,7 +36,7 @@ async function follow(
   { watches, clock }: WatchApiOptions,
 ): Promise<void> {
   const watch = watches.open(callerIdOf(stream));
-  const cancel = clock.after(lifeMs(stream.peer, clock.now()), () => watch.end());
+  const cancel = clock.after(watchLifeMs(stream.peer, clock.now()), () => watch.end());
   try {
     await stream.send(encoded({ entries: false, bundles: false }));
     for (;;) {
@@ -51,7 +51,7 @@ async function follow(
 }
 
 /** Spread a little: after a restart of the server all connections are of one age. */
-function lifeMs(peer: Peer, nowMs: number): number {
+export function watchLifeMs(peer: Peer, nowMs: number): number {
   const connectedAtMs = peer.kind === 'remote' ? (peer.connectedAtMs ?? nowMs) : nowMs;
   const left = connectedAtMs + jitter(longestConnectionMs, 0.04) - nowMs;
   return Math.max(left, shortestWatchMs);

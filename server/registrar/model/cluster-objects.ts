@@ -49,7 +49,8 @@ export class ClusterObjects {
     else if (kind === 'ServiceAccount') this.#setAccount(key, object !== undefined);
     else if (kind === 'Node') this.#setNode(key, object && readNode(object));
     else if (kind === 'EndpointSlice') this.#setSlice(key, object && readSlice(object));
-    else this.#setResource(kind, key, object && readResource(kind, object, this.settings));
+    else if (kind !== 'Service')
+      this.#setResource(kind, key, object && readResource(kind, object, this.settings));
   }
 
   #setPod(key: string, pod: Pod | undefined): void {

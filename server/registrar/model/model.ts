@@ -12,7 +12,13 @@ export class Model {
   readonly objects: ClusterObjects;
   readonly wishes = new Wishes();
 
-  constructor(settings: ClusterSettings) {
+  readonly #onWishes;
+
+  constructor(
+    settings: ClusterSettings,
+    onWishes?: (subject: string, wishes: readonly Wish[]) => void,
+  ) {
+    this.#onWishes = onWishes;
     this.objects = new ClusterObjects(settings);
   }
 
@@ -20,7 +26,9 @@ export class Model {
   *refresh(): Generator<readonly string[]> {
     for (const subject of this.objects.stale) {
       this.objects.stale.delete(subject);
-      yield this.wishes.set(subject, this.#wishesOf(subject));
+      const wishes = this.#wishesOf(subject);
+      this.#onWishes?.(subject, wishes);
+      yield this.wishes.set(subject, wishes);
     }
   }
 

@@ -39,7 +39,7 @@ function clusterData({ trustDomain, name, clusterDomain }: ClusterFacts): Templa
 }
 
 /** A Deployment names its ReplicaSets `NAME-HASH` and labels their pods with that hash. */
-function ownerOf({ metadata }: Described): TemplateData {
+export function ownerOf({ metadata }: Described): Readonly<Record<'Kind' | 'Name', string>> {
   const owner = metadata.ownerReferences?.find(({ controller }) => controller === true);
   if (owner === undefined) return { Kind: 'Pod', Name: metadata.name };
   const suffix = `-${metadata.labels?.['pod-template-hash'] ?? ''}`;

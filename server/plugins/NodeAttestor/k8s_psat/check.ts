@@ -15,7 +15,7 @@ export async function checkCluster(
   name: string,
   config: ClusterConfig,
   api: KubeCalls,
-  { otherRights, signal }: Pick<CheckHost, 'otherRights' | 'signal'>,
+  { otherChecks, otherRights, signal }: Pick<CheckHost, 'otherChecks' | 'otherRights' | 'signal'>,
 ): Promise<readonly Finding[]> {
   const about = `NodeAttestor k8s_psat, cluster ${JSON.stringify(name)}`;
   const settings = settingFindings(about, config);
@@ -25,8 +25,15 @@ export async function checkCluster(
     const rights = await reviewRights(about, { api, user }, needed, signal);
     const mayReview = rights[0]?.outcome === 'ok';
     const probe = mayReview ? [await probeReview(about, config, api, signal)] : [];
+    const others = (await otherChecks?.(name, api)) ?? [];
     const { ok } = findingsAbout(about);
-    return [ok(`an answer of the API server, to ${user}`), ...rights, ...probe, ...settings];
+    return [
+      ok(`an answer of the API server, to ${user}`),
+      ...rights,
+      ...probe,
+      ...settings,
+      ...others,
+    ];
   } catch (error) {
     signal.throwIfAborted();
     return [unreachable(about, error), ...settings];

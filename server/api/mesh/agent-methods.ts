@@ -1,0 +1,82 @@
+import { randomUUID } from 'node:crypto';
+import type { Clock } from '../../../common/clock/clock.ts';
+import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
+import type { Table } from '../../../common/mesh/table.ts';
+import type { Call, Init, ServedMethod } from '../../../common/rpc/contract.ts';
+import { serveStream, serveUnary } from '../../../common/rpc/serve.ts';
+import { meshService, type TableChange } from '../../../common/rpc/services/server-mesh.ts';
+import type { Selector } from '../../../common/spiffe/selector.ts';
+import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
+import { pagesOf } from '../pages-of.ts';
+import { watchLifeMs } from '../watch/watch-api.ts';
+
+/** The part of `sigil.server.v1.Mesh` that agents call, each for its own cluster and node. */
+export function meshAgentMethods(
+  meshes: readonly ClusterMesh[],
+  selectorsOf: (call: Call) => readonly Selector[],
+  clock: Clock,
+): readonly ServedMethod[] {
+  const serverRun = randomUUID();
+  const placeOf = (call: Call) => {
+    const find = (prefix: string) =>
+      selectorsOf(call)
+        .find(({ type, value }) => type === 'k8s_psat' && value.startsWith(prefix))
+        ?.value.slice(prefix.length);
+    const [cluster, nodeUid] = [find('cluster:'), find('agent_node_uid:')];
+    const mesh = meshes.find(({ name }) => name === cluster);
+    if (mesh !== undefined && nodeUid !== undefined) return { mesh, nodeUid };
+    throw new SpiffeError(
+      'FAILED_PRECONDITION',
+      'the agent is of no cluster that has a mesh block in server.registration',
+    );
+  };
+  return [
+    serveStream(meshService.WatchTable, async (stream) => {
+      const { mesh, nodeUid } = placeOf(stream);
+      const ending = new AbortController();
+      const signal = AbortSignal.any([stream.signal, ending.signal]);
+      const cancel = clock.after(watchLifeMs(stream.peer, clock.now()), () => ending.abort());
+      mesh.watches.get(nodeUid)?.abort();
+      mesh.watches.set(nodeUid, ending);
+      try {
+        for await (const { version } of stream.messages) {
+          // The agent's table may be newer than that of a server which lost the cluster. An old one beats none.
+          if (version !== '') await mesh.refresh();
+          for await (const change of changesSince(version, mesh.builder.table, signal))
+            await stream.send(change);
+          return;
+        }
+      } finally {
+        cancel();
+        if (mesh.watches.get(nodeUid) === ending) mesh.watches.delete(nodeUid);
+      }
+    }),
+    serveUnary(meshService.ReportConnections, async ({ totals }, call) => {
+      const { mesh, nodeUid } = placeOf(call);
+      await mesh.refresh();
+      for (const total of totals) mesh.connections.add(nodeUid, total);
+      return { server_run: serverRun };
+    }),
+  ];
+}
+
+async function* changesSince(
+  held: string,
+  table: Table,
+  signal: AbortSignal,
+): AsyncGenerator<Init<TableChange>> {
+  let isFirst = true;
+  for await (const keys of table.changes(signal)) {
+    const { version } = table;
+    const isCurrent = isFirst && version === held;
+    const pages = [...pagesOf(isCurrent ? [] : [...keys].map((key) => table.get(key) ?? { key }))];
+    for (const rows of pages) {
+      yield {
+        rows,
+        replaces_all: isFirst && !isCurrent,
+        version: rows === pages.at(-1) ? version : '',
+      };
+      isFirst = false;
+    }
+  }
+}

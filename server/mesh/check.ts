@@ -1,0 +1,81 @@
+import { findingsAbout, type ClusterReader, type Finding } from '../../common/catalog/finding.ts';
+import { messageOf } from '../../common/errors/spiffe-error.ts';
+import { parseCertificate } from '../../common/x509/certificate.ts';
+import { certificatesFromPem } from '../../common/x509/pem.ts';
+import { configurationPath, webhookName, type WebhookConfiguration } from './webhook/trust.ts';
+
+/** What keeps the pods of labelled namespaces from starting, or from speaking mTLS; for `k8s check`. */
+export async function checkMesh(
+  cluster: string,
+  api: ClusterReader,
+  nowMs: number,
+  signal: AbortSignal,
+): Promise<Finding[]> {
+  const { ok, missing } = findingsAbout(`The mesh of cluster ${JSON.stringify(cluster)}`);
+  const findings: Finding[] = [];
+  const look = async (what: string, fix: string, findFault: () => Promise<string | undefined>) => {
+    const fault = await findFault().catch(messageOf);
+    findings.push(fault === undefined ? ok(what) : missing(what, fault, fix));
+    return fault === undefined;
+  };
+
+  let namespace = '';
+  const isTrusted = await look(
+    'a webhook that the API server trusts',
+    `install the mesh (docs/mesh.md), and read the log of ${webhookName}`,
+    async () => {
+      const { webhooks } = (await api.get(configurationPath, signal)) as WebhookConfiguration;
+      const { caBundle = '', service } = webhooks?.[0]?.clientConfig ?? {};
+      namespace = service?.namespace ?? '';
+      const isValid =
+        caBundle !== '' &&
+        certificatesFromPem(atob(caBundle)).some((der) => parseCertificate(der).notAfterMs > nowMs);
+      return isValid ? undefined : 'its caBundle has no valid certificate';
+    },
+  );
+  if (isTrusted) {
+    const fix = `see that a pod of ${webhookName} is ready, and let the control plane reach its port`;
+    await look('an answer of the webhook to the API server', fix, async () => {
+      await api.get(
+        `/api/v1/namespaces/${namespace}/services/https:${webhookName}:443/proxy/ready`,
+        signal,
+      );
+      return undefined;
+    });
+  }
+
+  const cilium = await api
+    .get('/api/v1/namespaces/kube-system/configmaps/cilium-config', signal)
+    .catch(() => undefined);
+  return [
+    ...findings,
+    ...ciliumFindings((cilium as { data?: Record<string, string> } | undefined)?.data ?? {}),
+  ];
+}
+
+function ciliumFindings(config: Readonly<Record<string, string>>): Finding[] {
+  const { missing, warning } = findingsAbout('Cilium');
+  const isOn = (key: string) => ['true', 'strict'].includes(config[key] ?? '');
+  const hidesServices =
+    (isOn('kube-proxy-replacement') || isOn('bpf-lb-sock')) && !isOn('bpf-lb-sock-hostns-only');
+  return [
+    ...(hidesServices
+      ? [
+          missing(
+            'ClusterIPs that reach the sidecar',
+            'Cilium replaces them before, so calls leave plain',
+            'set socketLB.hostNamespaceOnly=true',
+          ),
+        ]
+      : []),
+    ...(isOn('cni-exclusive')
+      ? [
+          warning(
+            'room for a chained CNI plugin',
+            'Cilium takes sigil-cni out of its configuration',
+            'set cni.exclusive=false',
+          ),
+        ]
+      : []),
+  ];
+}

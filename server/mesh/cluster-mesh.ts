@@ -1,0 +1,124 @@
+import { Alarm } from '../../common/clock/alarm.ts';
+import type { Clock } from '../../common/clock/clock.ts';
+import { hasCode } from '../../common/errors/spiffe-error.ts';
+import { repeat } from '../../common/lifecycle/repeat.ts';
+import type { Logger } from '../../common/log/logger.ts';
+import type { Metrics } from '../../common/telemetry/metrics.ts';
+import type { ClusterRegistrar } from '../registrar/cluster-registrar.ts';
+import type { MeshSettings } from './mesh-config.ts';
+import type { Pod } from './model/facts.ts';
+import { MeshObjects } from './model/mesh-objects.ts';
+import { TableBuilder } from './model/table-builder.ts';
+import { ConnectionLog } from './report/connection-log.ts';
+import { PodEvents } from './report/pod-events.ts';
+import { findStanding, standingReasons, type Standing } from './report/standing.ts';
+
+interface ClusterMeshOptions {
+  readonly registrar: ClusterRegistrar;
+  readonly settings: MeshSettings;
+  readonly version: string;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly metrics: ReturnType<typeof createMeshMetrics>;
+}
+
+export function createMeshMetrics(metrics: Metrics) {
+  return {
+    pods: metrics.gauge('mesh_pods', 'Pods that are in the mesh or should be', [
+      'cluster',
+      'reason',
+    ]),
+    rows: metrics.gauge('mesh_table_rows', 'Destinations and limits in the table of the mesh', [
+      'cluster',
+    ]),
+  };
+}
+
+/**
+ * The mesh of one cluster, fed by the watches of its registrar. Nothing is stored: each server makes the
+ * same table from the same cluster, and leaves it alone while its view is incomplete.
+ */
+export class ClusterMesh {
+  readonly name: string;
+  readonly version: string;
+  readonly objects = new MeshObjects();
+  readonly connections = new ConnectionLog(this.objects);
+  readonly builder: TableBuilder;
+  /** By the UID of a node: ends the watch of its agent. */
+  readonly watches = new Map<string, AbortController>();
+  readonly #options: ClusterMeshOptions;
+  readonly #alarm: Alarm;
+
+  constructor(options: ClusterMeshOptions) {
+    const { registrar, settings, clock } = options;
+    this.#options = options;
+    this.name = registrar.name;
+    this.version = options.version;
+    this.builder = new TableBuilder(this.objects, settings);
+    this.#alarm = new Alarm(clock);
+    registrar.observer = {
+      object: (kind, key, object) => {
+        this.objects.set(kind, key, object);
+        this.#alarm.ring();
+      },
+      identities: (subject, ids) => this.objects.setIds(subject, ids),
+      explainPod: (key) => {
+        const pod = this.objects.pods.get(key);
+        const standing = pod && findStanding(this, pod);
+        return standing === undefined ? [] : [{ source: 'Mesh', ...standing }];
+      },
+    };
+  }
+
+  isServed(node: string): boolean {
+    return this.watches.has(this.objects.nodeUids.get(node) ?? '');
+  }
+
+  /** Brings the table up to date. Throws UNAVAILABLE while a part of the cluster is not known. */
+  async refresh(): Promise<void> {
+    await this.#options.registrar.situation();
+    this.builder.refresh(this.#options.clock.monotonic());
+  }
+
+  *standings(): Generator<readonly [Pod, Standing]> {
+    for (const pod of this.objects.pods.values()) {
+      const standing = findStanding(this, pod);
+      if (standing !== undefined) yield [pod, standing];
+    }
+  }
+
+  /** Resolves after the signal. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock, log, registrar } = this.#options;
+    const events = new PodEvents(registrar.client, clock);
+    // The registrar logs why the cluster cannot be read.
+    const onFailure = (error: unknown) => {
+      if (!hasCode(error, 'UNAVAILABLE'))
+        log.error('The mesh failed to follow the cluster', { error });
+    };
+    await Promise.all([
+      repeat({ clock, everyMs: coalesceMs, signal, onFailure }, async () => {
+        await this.#alarm.wait(tickMs, signal);
+        await this.refresh();
+      }),
+      repeat({ clock, everyMs: auditMs, signal, onFailure }, async () => {
+        await this.refresh();
+        const standings = [...this.standings()];
+        this.#measure(standings.map(([, { reason }]) => reason));
+        await events.tell(standings, signal);
+      }),
+    ]);
+  }
+
+  #measure(found: readonly string[]): void {
+    const { pods, rows } = this.#options.metrics;
+    const cluster = this.name;
+    rows.set(this.builder.table.size, { cluster });
+    for (const reason of standingReasons)
+      pods.set(found.filter((one) => one === reason).length, { cluster, reason });
+  }
+}
+
+const coalesceMs = 50;
+const tickMs = 1_000;
+const auditMs = 10_000;

@@ -1,0 +1,138 @@
+import type { KubeObject, Labels } from '../../../common/kube/kube-object.ts';
+import { sidecar, type MeshMode } from '../../../common/mesh/sidecar.ts';
+import { ownerOf } from '../../registrar/templates/template-data.ts';
+import {
+  findExemption,
+  findMode,
+  findRecord,
+  tcpPortsOf,
+  type PodObject,
+  type SidecarRecord,
+} from '../pod-spec.ts';
+
+export interface MeshNamespace {
+  readonly mode: MeshMode | undefined;
+  /** The namespaces whose services it gets; undefined for all. */
+  readonly scope: readonly string[] | undefined;
+}
+
+/** A pod that has not ended. */
+export interface Pod {
+  readonly kind: 'pod';
+  readonly key: string;
+  readonly uid: string;
+  readonly namespace: string;
+  readonly workload: string;
+  readonly account: string;
+  readonly node: string;
+  readonly createdMs: number;
+  readonly labels: Labels;
+  /** None for a pod in the node's network. */
+  readonly addresses: readonly string[];
+  readonly ports: readonly { readonly name: string; readonly port: number }[];
+  readonly isReady: boolean;
+  readonly isLeaving: boolean;
+  readonly sidecar: (SidecarRecord & { readonly hasStarted: boolean }) | undefined;
+  readonly exemption: string | undefined;
+}
+
+export interface Service {
+  readonly kind: 'service';
+  readonly key: string;
+  readonly namespace: string;
+  readonly selector: Labels;
+  /** Its ClusterIPs; none when it is headless. */
+  readonly addresses: readonly string[];
+  readonly ports: readonly { readonly port: number; readonly target: number | string }[];
+}
+
+export const scopeAnnotation = 'sigil/mesh-namespaces';
+export const scopePattern = /^\s*([-a-z\d]+\s*(,\s*[-a-z\d]+\s*)*)?$/;
+
+/** A malformed limit limits nothing: what is outside a limit is called plain. */
+export function readNamespace({
+  metadata: { name, labels, annotations },
+}: KubeObject): MeshNamespace {
+  const limit = annotations?.[scopeAnnotation];
+  const isLimited = limit !== undefined && scopePattern.test(limit);
+  return {
+    mode: findMode(labels),
+    scope: isLimited ? [name, ...(limit.match(/[^\s,]+/g) ?? [])] : undefined,
+  };
+}
+
+interface PodStatus {
+  readonly phase?: string;
+  readonly podIPs?: readonly { readonly ip: string }[];
+  readonly conditions?: readonly { readonly type: string; readonly status: string }[];
+  readonly initContainerStatuses?: readonly { readonly name: string; readonly started?: boolean }[];
+}
+
+export function readPod(key: string, object: KubeObject): Pod | undefined {
+  const {
+    phase,
+    podIPs = [],
+    conditions = [],
+    initContainerStatuses = [],
+  }: PodStatus = object.status ?? {};
+  if (phase === 'Succeeded' || phase === 'Failed') return undefined;
+  const { spec = {} }: PodObject = object;
+  const {
+    namespace = '',
+    uid,
+    labels = {},
+    creationTimestamp = '',
+    deletionTimestamp,
+  } = object.metadata;
+  const record = findRecord(object);
+  const owner = ownerOf(object);
+  const hasStarted = initContainerStatuses.some(
+    ({ name, started }) => name === sidecar.container && started === true,
+  );
+  return {
+    kind: 'pod',
+    key,
+    uid,
+    namespace,
+    labels,
+    workload: `${namespace}/${owner.Kind}/${owner.Name}`,
+    account: `${namespace}/${spec.serviceAccountName ?? 'default'}`,
+    node: spec.nodeName ?? '',
+    createdMs: Date.parse(creationTimestamp) || 0,
+    addresses: spec.hostNetwork === true ? [] : podIPs.map(({ ip }) => ip),
+    ports: [...(spec.containers ?? []), ...(spec.initContainers ?? [])]
+      .filter(({ name }) => name !== sidecar.container)
+      .flatMap(tcpPortsOf)
+      .map(({ name = '', containerPort }) => ({ name, port: containerPort })),
+    isReady: conditions.some(({ type, status }) => type === 'Ready' && status === 'True'),
+    isLeaving: deletionTimestamp !== undefined,
+    sidecar: record && { ...record, originals: {}, hasStarted },
+    exemption: findExemption(object),
+  };
+}
+
+interface ServiceSpec {
+  readonly type?: string;
+  readonly selector?: Labels;
+  readonly clusterIPs?: readonly string[];
+  readonly ports?: readonly {
+    readonly port: number;
+    readonly targetPort?: number | string;
+    readonly protocol?: string;
+  }[];
+}
+
+/** Leaves out `externalIPs` and the load balancer: whoever writes a Service can put any address there. */
+export function readService(key: string, { metadata, spec }: KubeObject): Service {
+  const { type, selector = {}, clusterIPs = [], ports = [] }: ServiceSpec = spec ?? {};
+  return {
+    kind: 'service',
+    key,
+    namespace: metadata.namespace ?? '',
+    selector: type === 'ExternalName' ? {} : selector,
+    addresses: clusterIPs.filter((address) => address !== 'None'),
+    ports: ports
+      .filter(({ protocol = 'TCP' }) => protocol === 'TCP')
+      .map(({ port, targetPort = port }) => ({ port, target: targetPort })),
+  };
+}

@@ -1,0 +1,142 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { KubeObject, Labels } from '../../../common/kube/kube-object.ts';
+import type { Kind } from '../../registrar/kinds.ts';
+import { Groups } from '../../registrar/model/groups.ts';
+import {
+  readNamespace,
+  readPod,
+  readService,
+  type MeshNamespace,
+  type Pod,
+  type Service,
+} from './facts.ts';
+
+/** The namespaces, pods and Services of a cluster, indexed so that a change finds what it concerns. */
+export class MeshObjects {
+  readonly namespaces = new Map<string, MeshNamespace>();
+  readonly pods = new Map<string, Pod>();
+  readonly services = new Map<string, Service>();
+  readonly nodeUids = new Map<string, string>();
+  /** What the table may be wrong about. The table's builder takes it out. */
+  readonly stale = {
+    namespaces: new Set<string>(),
+    services: new Set<string>(),
+    addresses: new Set<string>(),
+  };
+  readonly #ids = new Map<string, readonly string[]>();
+  readonly #byAddress = new Groups<Pod | Service>();
+  readonly #podsByLabel = new Groups<Pod>();
+  readonly #sidecarsByAccount = new Groups<Pod>();
+  /** Each Service under one label of its selector. */
+  readonly #servicesByLabel = new Groups<Service>();
+
+  /** Takes an object as it is now; undefined when it is gone. */
+  set(kind: Kind, key: string, object: KubeObject | undefined): void {
+    if (kind === 'Pod')
+      replace(this.pods, key, object && readPod(key, object), (verb, pod) =>
+        this.#indexPod(verb, pod),
+      );
+    else if (kind === 'Service')
+      replace(this.services, key, object && readService(key, object), (verb, service) =>
+        this.#indexService(verb, service),
+      );
+    else if (kind === 'Namespace')
+      replace(this.namespaces, key, object && readNamespace(object), () =>
+        this.stale.namespaces.add(key),
+      );
+    else if (kind === 'Node') replace(this.nodeUids, key, object?.metadata.uid);
+  }
+
+  /** Takes the SPIFFE IDs that registration gives to `Pod/KEY` or `ServiceAccount/KEY`. */
+  setIds(subject: string, ids: readonly string[]): void {
+    const key = subject.slice(subject.indexOf('/') + 1);
+    replace(this.#ids, subject, ids.length > 0 ? ids : undefined, () => {
+      const pods = subject.startsWith('Pod/')
+        ? [this.pods.get(key)]
+        : this.#sidecarsByAccount.of(key);
+      for (const pod of pods) if (pod !== undefined) this.#touchServicesOf(pod);
+    });
+  }
+
+  /** What a pod's sidecar may show. A pod's own word only chooses among what registration gives it. */
+  idsOf({ key, account, sidecar }: Pod): string[] {
+    return [`Pod/${key}`, `ServiceAccount/${account}`]
+      .flatMap((subject) => this.#ids.get(subject) ?? [])
+      .filter((id) => sidecar?.identity === 'default' || sidecar?.identity === id);
+  }
+
+  podsOf(service: Service): Pod[] {
+    const rarest = rarestLabel(service, this.#podsByLabel);
+    return [...this.#podsByLabel.of(rarest)].filter((pod) => selects(service, pod));
+  }
+
+  servicesOf(pod: Pod): Service[] {
+    return labelKeys(pod.namespace, pod.labels)
+      .flatMap((label) => [...this.#servicesByLabel.of(label)])
+      .filter((service) => selects(service, pod));
+  }
+
+  /** A pod that is being deleted may still show an address that a newer pod has. */
+  findOwner(address: string): Pod | Service | undefined {
+    const rank = (owner: Pod | Service) =>
+      owner.kind === 'service' ? Number.MAX_VALUE : owner.isLeaving ? -1 : owner.createdMs;
+    return [...this.#byAddress.of(address)].sort((a, b) => rank(a) - rank(b)).at(-1);
+  }
+
+  #indexPod(verb: Verb, pod: Pod): void {
+    for (const label of labelKeys(pod.namespace, pod.labels)) this.#podsByLabel[verb](label, pod);
+    if (pod.sidecar !== undefined) this.#sidecarsByAccount[verb](pod.account, pod);
+    this.#indexAddresses(verb, pod);
+    this.#touchServicesOf(pod);
+  }
+
+  #indexService(verb: Verb, service: Service): void {
+    const all = labelKeys(service.namespace, service.selector);
+    const labels =
+      verb === 'add' && all.length > 0 ? [rarestLabel(service, this.#servicesByLabel)] : all;
+    for (const label of labels) this.#servicesByLabel[verb](label, service);
+    this.#indexAddresses(verb, service);
+    this.stale.services.add(service.key);
+  }
+
+  #indexAddresses(verb: Verb, owner: Pod | Service): void {
+    for (const address of owner.addresses) {
+      this.#byAddress[verb](address, owner);
+      this.stale.addresses.add(address);
+    }
+  }
+
+  #touchServicesOf(pod: Pod): void {
+    for (const { key } of this.servicesOf(pod)) this.stale.services.add(key);
+  }
+}
+
+type Verb = 'add' | 'delete';
+
+function replace<T>(
+  map: Map<string, T>,
+  key: string,
+  value: T | undefined,
+  index?: (verb: Verb, value: T) => void,
+): void {
+  const before = map.get(key);
+  if (isDeepStrictEqual(before, value)) return;
+  if (value === undefined) map.delete(key);
+  else map.set(key, value);
+  if (before !== undefined) index?.('delete', before);
+  if (value !== undefined) index?.('add', value);
+}
+
+function labelKeys(namespace: string, labels: Labels): string[] {
+  return Object.entries(labels).map(([name, value]) => `${namespace} ${name}=${value}`);
+}
+
+function rarestLabel({ namespace, selector }: Service, among: Groups<unknown>): string {
+  return (
+    labelKeys(namespace, selector).sort((a, b) => among.of(a).size - among.of(b).size)[0] ?? ''
+  );
+}
+
+function selects({ selector }: Service, { labels }: Pod): boolean {
+  return Object.entries(selector).every(([name, value]) => labels[name] === value);
+}

@@ -1,0 +1,115 @@
+import { hasPort, sidecar as sidecarFacts } from '../../../common/mesh/sidecar.ts';
+import type { MeshSettings } from '../mesh-config.ts';
+import type { Pod, Service } from './facts.ts';
+import type { MeshObjects } from './mesh-objects.ts';
+
+/** A pod, and the port at which it gets a call. */
+export interface Backend {
+  readonly pod: Pod;
+  readonly port: number;
+}
+
+/** `idle`: nobody could answer now, so there is nothing to decide by. */
+type Decision =
+  | { readonly kind: 'mtls'; readonly ids: readonly string[] }
+  | { readonly kind: 'plain' | 'idle'; readonly reason: string };
+
+/** How sidecars call one address and port of a Service. */
+export interface Route {
+  readonly service: Service;
+  readonly address: string;
+  readonly port: number;
+  /** Who must have the address for the route to count; undefined for an address that an administrator named. */
+  readonly owner: Pod | Service | undefined;
+  readonly backends: readonly Backend[];
+  readonly decision: Decision;
+}
+
+export function routesOf(objects: MeshObjects, settings: MeshSettings, service: Service): Route[] {
+  const pods = objects.podsOf(service);
+  const { ids = [], addresses: named = [] } = settings.services.get(service.key) ?? {};
+  const balanced = service.ports.flatMap(({ port, target }) => {
+    const backends = pods.flatMap((pod) => portsAt(pod, target).map((at) => ({ pod, port: at })));
+    const route = { service, port, backends, decision: decide(objects, service, backends, ids) };
+    return [
+      ...service.addresses.map((address) => ({ ...route, address, owner: service })),
+      ...named.map((address) => ({ ...route, address, owner: undefined })),
+    ];
+  });
+  if (service.addresses.length > 0) return balanced;
+  // A headless Service resolves to its pods, whose peers also call ports that only the pod declares.
+  const direct = pods.flatMap((pod) => {
+    const ports = new Set([
+      ...service.ports.flatMap(({ target }) => portsAt(pod, target)),
+      ...pod.ports.map(({ port }) => port),
+    ]);
+    return [...ports].flatMap((port) => {
+      const backends = [{ pod, port }];
+      const decision = decide(objects, service, backends, ids);
+      return pod.addresses.map((address) => ({
+        service,
+        address,
+        port,
+        owner: pod,
+        backends,
+        decision,
+      }));
+    });
+  });
+  return [...balanced, ...direct];
+}
+
+/** Why a backend cannot take mTLS. */
+export function findPlainCause({ pod: { key, sidecar }, port }: Backend): string | undefined {
+  if (sidecar === undefined) return `pod ${key} has no sidecar`;
+  if (port === sidecarFacts.ports.status) return `port ${port} is the sidecar's own`;
+  if (!hasPort(sidecar.plainPorts, port)) return undefined;
+  const orFirst =
+    sidecar.mode === 'permissive' ? 'its server speaks first, which needs strict mode, or ' : '';
+  return `port ${port} of pod ${key} takes no mTLS: ${orFirst}it is in sigil/exclude-inbound-ports`;
+}
+
+export function refusesPlain(backend: Backend): boolean {
+  return backend.pod.sidecar?.mode === 'strict' && findPlainCause(backend) === undefined;
+}
+
+/**
+ * The caller cannot know which pod kube-proxy picks, so one pod without mTLS makes the calls plain. Once a
+ * strict pod is ready, no other pod can bring that about.
+ */
+function decide(
+  objects: MeshObjects,
+  service: Service,
+  backends: readonly Backend[],
+  named: readonly string[],
+): Decision {
+  const reason = backends.values().map(findPlainCause).find(Boolean);
+  const isEnforced =
+    named.length > 0 || backends.some((one) => one.pod.isReady && refusesPlain(one));
+  if (reason !== undefined && !isEnforced) return { kind: 'plain', reason };
+  const ids = [...new Set([...named, ...backends.flatMap(({ pod }) => objects.idsOf(pod))])].sort();
+  if (ids.length > 0) return { kind: 'mtls', ids };
+  if (Object.keys(service.selector).length === 0) {
+    return {
+      kind: 'plain',
+      reason:
+        "the Service has no selector, and the server's configuration names no SPIFFE IDs for it",
+    };
+  }
+  return {
+    kind: 'idle',
+    reason:
+      backends.length === 0
+        ? 'the Service selects no pod with this port'
+        : 'registration gives its pods no identity',
+  };
+}
+
+function portsAt({ ports }: Pod, target: number | string): number[] {
+  return typeof target === 'number'
+    ? [target]
+    : ports
+        .filter(({ name }) => name === target)
+        .map(({ port }) => port)
+        .slice(0, 1);
+}

@@ -1,0 +1,106 @@
+import { destinationKey, scopeKey, Table, type Row } from '../../../common/mesh/table.ts';
+import { Groups } from '../../registrar/model/groups.ts';
+import type { MeshSettings } from '../mesh-config.ts';
+import type { Pod, Service } from './facts.ts';
+import type { MeshObjects } from './mesh-objects.ts';
+import { routesOf, type Route } from './routes.ts';
+
+/** How long a destination outlives its Service or its last pod. Envoy ends the connections of one that is removed. */
+export const holdMs = 600_000;
+
+/** Turns what changed in a cluster into changes of its table. It does no I/O. */
+export class TableBuilder {
+  readonly table = new Table();
+  readonly #objects: MeshObjects;
+  readonly #settings: MeshSettings;
+  readonly #routesByService = new Map<string, readonly Route[]>();
+  readonly #routesByAddress = new Groups<Route>();
+  /** By address, then by port: whose destination is in the table. */
+  readonly #served = new Map<string, Map<number, string>>();
+  /** By the key of a destination; the first is due first. */
+  readonly #held = new Map<string, { readonly address: string; readonly untilMs: number }>();
+
+  constructor(objects: MeshObjects, settings: MeshSettings) {
+    this.#objects = objects;
+    this.#settings = settings;
+  }
+
+  routesOf(service: Service): readonly Route[] {
+    return this.#routesByService.get(service.key) ?? [];
+  }
+
+  /** To be called only while the view of the cluster is complete. */
+  refresh(nowMs: number): void {
+    const { stale, namespaces } = this.#objects;
+    for (const key of stale.services) this.#route(key);
+    for (const { address, untilMs } of this.#held.values()) {
+      if (untilMs > nowMs) break;
+      stale.addresses.add(address);
+    }
+    const scopes = [...stale.namespaces].map((name): Row => {
+      const scope = namespaces.get(name)?.scope;
+      return { key: scopeKey(name), scope: scope === undefined ? null : { namespaces: scope } };
+    });
+    this.table.change([
+      ...scopes,
+      ...stale.addresses.values().flatMap((address) => this.#rowsAt(address, nowMs)),
+    ]);
+    for (const set of Object.values(stale)) set.clear();
+  }
+
+  #route(key: string): void {
+    const service = this.#objects.services.get(key);
+    const routes = service === undefined ? [] : routesOf(this.#objects, this.#settings, service);
+    const index = (verb: 'add' | 'delete', route: Route) => {
+      this.#routesByAddress[verb](route.address, route);
+      this.#objects.stale.addresses.add(route.address);
+    };
+    for (const route of this.#routesByService.get(key) ?? []) index('delete', route);
+    for (const route of routes) index('add', route);
+    if (routes.length === 0) this.#routesByService.delete(key);
+    else this.#routesByService.set(key, routes);
+  }
+
+  *#rowsAt(address: string, nowMs: number): Generator<Row> {
+    const owner = this.#objects.findOwner(address);
+    const served = this.#served.get(address) ?? new Map<number, string>();
+    const counting = [...this.#routesByAddress.of(address)].filter(
+      (route) => (route.owner ?? owner) === owner,
+    );
+    const routes = Map.groupBy(counting, ({ port }) => port);
+    for (const port of new Set([...routes.keys(), ...served.keys()])) {
+      const key = destinationKey(address, port);
+      const atPort = routes.get(port) ?? [];
+      const ids = atPort.flatMap(({ decision }) => (decision.kind === 'mtls' ? decision.ids : []));
+      if (ids.length > 0) {
+        served.set(port, nameOf(owner));
+        this.#held.delete(key);
+        const [namespace = ''] = atPort.map(({ service }) => service.namespace).sort();
+        yield {
+          key,
+          destination: { namespace, address, port, spiffe_ids: [...new Set(ids)].sort() },
+        };
+      } else if (served.has(port)) {
+        const hasNewOwner = owner !== undefined && nameOf(owner) !== served.get(port);
+        const hold = this.#held.get(key) ?? { address, untilMs: nowMs + holdMs };
+        this.#held.set(key, hold);
+        if (
+          !hasNewOwner &&
+          nowMs < hold.untilMs &&
+          atPort.every(({ decision }) => decision.kind === 'idle')
+        )
+          continue;
+        this.#held.delete(key);
+        served.delete(port);
+        yield { key };
+      }
+    }
+    if (served.size === 0) this.#served.delete(address);
+    else this.#served.set(address, served);
+  }
+}
+
+/** A Service that is deleted and applied again stays the same owner; a pod does not. */
+function nameOf(owner: Pod | Service | undefined): string {
+  return owner?.kind === 'pod' ? owner.uid : (owner?.key ?? '');
+}

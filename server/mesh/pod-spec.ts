@@ -1,0 +1,84 @@
+import { z } from 'zod';
+import type { Labels } from '../../common/kube/kube-object.ts';
+import { sidecar, type MeshMode } from '../../common/mesh/sidecar.ts';
+
+/** The members of a pod that the mesh reads. The others are carried along. */
+export interface PodObject {
+  readonly metadata: { readonly labels?: Labels; readonly annotations?: Labels };
+  readonly spec?: {
+    readonly containers?: readonly Container[];
+    readonly initContainers?: readonly Container[];
+    readonly volumes?: readonly { readonly name: string }[];
+    readonly serviceAccountName?: string;
+    readonly nodeName?: string;
+    readonly nodeSelector?: Labels;
+    readonly hostNetwork?: boolean;
+    readonly os?: { readonly name: string };
+    readonly securityContext?: { readonly runAsUser?: number };
+  };
+}
+
+export interface Container {
+  readonly name: string;
+  readonly image?: string;
+  readonly env?: readonly { readonly name: string; readonly value?: string }[];
+  readonly ports?: readonly {
+    readonly name?: string;
+    readonly containerPort: number;
+    readonly protocol?: string;
+  }[];
+  readonly securityContext?: { readonly runAsUser?: number };
+  readonly [member: string]: unknown;
+}
+
+export const meshLabel = 'sigil/mesh';
+export const recordVariable = 'SIGIL_SIDECAR';
+
+const recordSchema = z.object({
+  version: z.string().max(64),
+  mode: z.enum(['permissive', 'strict']),
+  identity: z.string().max(2048),
+  rules: z.enum(['init', 'cni']),
+  /** Inbound ports that take no mTLS. */
+  plainPorts: z.array(z.tuple([z.int(), z.int()]).readonly()).readonly(),
+  /** What calls bypass the sidecar. */
+  bypassPorts: z.array(z.tuple([z.int(), z.int()]).readonly()).readonly(),
+  bypassNetworks: z.array(z.union([z.cidrv4(), z.cidrv6()])).readonly(),
+  /** By `CONTAINER/PROBE`: what the pod said before the webhook pointed it at the sidecar. */
+  originals: z.record(z.string(), z.record(z.string(), z.unknown())),
+});
+
+/** What the webhook did to a pod. It is a variable of the sidecar, because an annotation can be edited or dropped. */
+export type SidecarRecord = z.output<typeof recordSchema>;
+
+export function findRecord({ spec }: PodObject): SidecarRecord | undefined {
+  const proxy = spec?.initContainers?.find(({ name }) => name === sidecar.container);
+  const text = proxy?.env?.find(({ name }) => name === recordVariable)?.value;
+  try {
+    return text === undefined ? undefined : recordSchema.parse(JSON.parse(text));
+  } catch {
+    // Whoever makes a pod can write anything there.
+    return undefined;
+  }
+}
+
+export function findMode(namespaceLabels: Labels | undefined): MeshMode | undefined {
+  const value = namespaceLabels?.[meshLabel];
+  return value === 'permissive' || value === 'strict' ? value : undefined;
+}
+
+/** Why a pod of a labelled namespace runs without a sidecar. */
+export function findExemption({ metadata, spec }: PodObject): string | undefined {
+  if (spec?.hostNetwork === true)
+    return 'it uses hostNetwork, where the rules would redirect the whole node';
+  if (metadata.labels?.[meshLabel] === 'disabled') return `it has the label ${meshLabel}=disabled`;
+  if (metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined)
+    return 'it is a static pod';
+  return [spec?.os?.name, spec?.nodeSelector?.['kubernetes.io/os']].includes('windows')
+    ? 'it runs on Windows'
+    : undefined;
+}
+
+export function tcpPortsOf({ ports = [] }: Container) {
+  return ports.filter(({ protocol = 'TCP' }) => protocol === 'TCP');
+}

@@ -1,0 +1,83 @@
+import { hash } from 'node:crypto';
+import type { Clock } from '../../../common/clock/clock.ts';
+import { KubeApiError, type KubeClient } from '../../../common/kube/kube-client.ts';
+import type { Pod } from '../model/facts.ts';
+import type { Standing } from './standing.ts';
+
+/** Tells each pod that is not as its namespace wants it why, in an event. */
+export class PodEvents {
+  readonly #client: Pick<KubeClient, 'post'>;
+  readonly #clock: Clock;
+  /** The names of events, and when each was sent. */
+  readonly #sent = new Map<string, number>();
+
+  constructor(client: Pick<KubeClient, 'post'>, clock: Clock) {
+    this.#client = client;
+    this.#clock = clock;
+  }
+
+  async tell(standings: Iterable<readonly [Pod, Standing]>, signal: AbortSignal): Promise<void> {
+    const nowMs = this.#clock.now();
+    for (const [name, sentMs] of this.#sent)
+      if (nowMs - sentMs > againAfterMs) this.#sent.delete(name);
+    let budget = mostPerPass;
+    for (const [pod, standing] of standings) {
+      if (!isWorthTelling(pod, standing, nowMs)) continue;
+      // All servers arrive at the same name, so the API server keeps one event.
+      const name = `sigil-mesh-${hash('sha256', pod.uid + standing.message).slice(0, 24)}`;
+      if (this.#sent.has(name)) continue;
+      if (budget-- === 0) return;
+      await this.#client
+        .post(
+          `/api/v1/namespaces/${pod.namespace}/events`,
+          eventOf(name, pod, standing, nowMs),
+          signal,
+        )
+        .catch((error: unknown) => {
+          // It exists, or its namespace takes no more objects.
+          if (!(error instanceof KubeApiError) || error.code === 'UNAVAILABLE') throw error;
+        });
+      this.#sent.set(name, nowMs);
+    }
+  }
+}
+
+function isWorthTelling(
+  { isLeaving, createdMs, node }: Pod,
+  { reason }: Standing,
+  nowMs: number,
+): boolean {
+  if (isLeaving || reason === 'InMesh' || reason === 'OldSidecar') return false;
+  return reason !== 'Waiting' || (node !== '' && nowMs - createdMs > usualStartMs);
+}
+
+function eventOf(
+  name: string,
+  { key, namespace, uid }: Pod,
+  { reason, message }: Standing,
+  nowMs: number,
+) {
+  const now = new Date(nowMs).toISOString();
+  return {
+    metadata: { name },
+    involvedObject: {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      namespace,
+      name: key.slice(namespace.length + 1),
+      uid,
+    },
+    source: { component: 'sigil-server' },
+    type: reason === 'LeftOut' ? 'Normal' : 'Warning',
+    reason: `Mesh${reason}`,
+    message,
+    firstTimestamp: now,
+    lastTimestamp: now,
+    count: 1,
+  };
+}
+
+/** Kubernetes forgets an event after an hour. */
+const againAfterMs = 3_700_000;
+const usualStartMs = 20_000;
+const mostPerPass = 50;

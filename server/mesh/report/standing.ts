@@ -1,0 +1,82 @@
+import { portsText } from '../../../common/mesh/sidecar.ts';
+import type { Pod } from '../model/facts.ts';
+import type { MeshObjects } from '../model/mesh-objects.ts';
+import { meshLabel } from '../pod-spec.ts';
+
+export const standingReasons = [
+  'NotInjected',
+  'LeftOut',
+  'NoIdentity',
+  'Waiting',
+  'OtherMode',
+  'OldSidecar',
+  'InMesh',
+] as const;
+
+export interface Standing {
+  readonly reason: (typeof standingReasons)[number];
+  readonly message: string;
+}
+
+interface Surroundings {
+  readonly objects: MeshObjects;
+  /** Of this server. */
+  readonly version: string;
+  /** True when the agent of the node follows this server's table. */
+  isServed(node: string): boolean;
+}
+
+/** Undefined for a pod that neither is in the mesh nor should be. */
+export function findStanding(mesh: Surroundings, pod: Pod): Standing | undefined {
+  const wanted = mesh.objects.namespaces.get(pod.namespace)?.mode;
+  const { sidecar, exemption } = pod;
+  if (sidecar === undefined) {
+    if (wanted === undefined) return undefined;
+    if (exemption !== undefined)
+      return { reason: 'LeftOut', message: `no sidecar, because ${exemption}` };
+    return {
+      reason: 'NotInjected',
+      message: `no sidecar: the pod was made before the label ${meshLabel}=${wanted} or without the webhook; restart it`,
+    };
+  }
+  if (pod.node === '') return { reason: 'Waiting', message: 'the pod is not scheduled' };
+  const ids = mesh.objects.idsOf(pod);
+  if (ids.length === 0) {
+    return {
+      reason: 'NoIdentity',
+      message: `the sidecar asks for ${sidecar.identity}, which registration does not give it; see "sigil-server entry explain -pod ${pod.key}"`,
+    };
+  }
+  if (!sidecar.hasStarted && !pod.isLeaving)
+    return {
+      reason: 'Waiting',
+      message: `the sidecar has not started: ${waitingCause(mesh, pod)}`,
+    };
+  if (sidecar.mode !== wanted) {
+    return {
+      reason: 'OtherMode',
+      message: `the sidecar is ${sidecar.mode}, the namespace is ${wanted ?? 'not labelled'}; restart the pod`,
+    };
+  }
+  if (sidecar.version !== mesh.version)
+    return {
+      reason: 'OldSidecar',
+      message: `${sidecar.mode}, injected by version ${sidecar.version}`,
+    };
+  return { reason: 'InMesh', message: `${sidecar.mode}, as ${ids.join(' or ')}` };
+}
+
+/** Where a pod accepts plain clients; empty for nowhere. */
+export function plainAccess({ sidecar }: Pod): string {
+  if (sidecar?.mode !== 'strict') return 'all ports';
+  return sidecar.plainPorts.length === 0 ? '' : `ports ${portsText(sidecar.plainPorts)}`;
+}
+
+function waitingCause(mesh: Surroundings, { node, addresses, sidecar }: Pod): string {
+  if (addresses.length === 0) return 'the pod has no volume or no network yet; see its events';
+  if (!mesh.isServed(node))
+    return `it needs its identity and the table from the agent of node ${node}, which does not follow this server`;
+  return sidecar?.rules === 'cni'
+    ? `if its probe of port 15020 stays refused, the rules are missing: see the log of sigil-cni on node ${node}, then delete the pod`
+    : 'see the logs of its containers sigil-redirect and sigil-proxy';
+}

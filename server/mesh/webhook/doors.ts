@@ -1,0 +1,149 @@
+import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
+import type { Labels } from '../../../common/kube/kube-object.ts';
+import { hasPort, sidecar, type PortRange } from '../../../common/mesh/sidecar.ts';
+import type { Door } from '../../../envoy/mesh/status-listeners.ts';
+import { tcpPortsOf, type Container, type SidecarRecord } from '../pod-spec.ts';
+
+interface Target {
+  readonly port: number | string;
+  readonly host?: string;
+}
+
+/** A probe or a lifecycle hook. */
+type Handler = Readonly<
+  Partial<{
+    httpGet: (Target & { readonly path?: string; readonly scheme?: string }) | undefined;
+    tcpSocket: Target | undefined;
+    grpc: Target | undefined;
+    periodSeconds: number;
+  }>
+>;
+
+const { status, firstGrpcProbe, last: lastPort } = sidecar.ports;
+const scrape = { port: 'prometheus.io/port', path: 'prometheus.io/path' };
+
+/**
+ * The kubelet and Prometheus have no identity. This points their requests at the sidecar, which passes
+ * on exactly those, so that the application's ports can refuse plain clients.
+ */
+export class Doors {
+  readonly all: Door[] = [];
+  readonly originals: SidecarRecord['originals'] = {};
+  readonly #excluded: readonly PortRange[];
+  readonly #earlier: SidecarRecord['originals'];
+
+  /** `earlier` is from a pod that was injected before: a copy, a restored backup, a second admission. */
+  constructor(excluded: readonly PortRange[], earlier: SidecarRecord['originals'] = {}) {
+    this.#excluded = excluded;
+    this.#earlier = earlier;
+  }
+
+  forContainer(container: Container): Container {
+    const rewrite = <T extends Readonly<Record<string, unknown>>>(
+      holder: T,
+      names: readonly string[],
+    ): T => ({
+      ...holder,
+      ...Object.fromEntries(
+        names
+          .filter((name) => holder[name])
+          .map((name) => [name, this.#forHandler(container, name, holder[name] as Handler)]),
+      ),
+    });
+    const hooks = container['lifecycle'] as Record<string, unknown> | undefined;
+    return {
+      ...rewrite(container, ['startupProbe', 'readinessProbe', 'livenessProbe']),
+      ...(hooks && { lifecycle: rewrite(hooks, ['postStart', 'preStop']) }),
+    };
+  }
+
+  forScraper(given: Labels): Labels {
+    const earlier =
+      given[scrape.port] === String(status)
+        ? (this.#earlier['prometheus'] as Labels | undefined)
+        : {};
+    const annotations = { ...given, ...earlier };
+    const { [scrape.port]: port = '', [scrape.path]: path = '/metrics' } = annotations;
+    const isScraped =
+      annotations['prometheus.io/scrape'] === 'true' &&
+      annotations['prometheus.io/scheme'] !== 'https';
+    if (!isScraped || !this.#isRedirected(Number(port))) return annotations;
+    const at = '/application/metrics';
+    this.originals['prometheus'] = { [scrape.port]: port, [scrape.path]: path };
+    this.all.push({
+      kind: 'http',
+      at,
+      port: Number(port),
+      path: requestPath(path),
+      passesQuery: true,
+    });
+    return { ...annotations, [scrape.port]: String(status), [scrape.path]: at };
+  }
+
+  #forHandler(container: Container, name: string, given: Handler): Handler {
+    const key = `${container.name}/${name}`;
+    const earlier = isSidecarPort(Number((given.httpGet ?? given.grpc)?.port))
+      ? this.#earlier[key]
+      : undefined;
+    const handler: Handler =
+      earlier === undefined ? given : { ...given, httpGet: undefined, ...earlier };
+    const { httpGet, tcpSocket, grpc, periodSeconds = 10 } = handler;
+    const target = httpGet ?? tcpSocket ?? grpc;
+    if (target === undefined || (target.host ?? '') !== '') return handler;
+    const port =
+      tcpPortsOf(container).find((one) => one.name === target.port)?.containerPort ??
+      Number(target.port);
+    if (!this.#isRedirected(port)) return handler;
+    this.originals[key] = { httpGet, tcpSocket, grpc };
+    if (grpc !== undefined) return { ...handler, grpc: { ...grpc, port: this.#grpcDoor(port) } };
+    const at = `/probe/${key}`;
+    if (httpGet === undefined) this.all.push({ kind: 'tcp', at, port, periodSeconds });
+    else
+      this.all.push({
+        kind: httpGet.scheme === 'HTTPS' ? 'https' : 'http',
+        at,
+        port,
+        path: requestPath(httpGet.path),
+      });
+    return {
+      ...handler,
+      tcpSocket: undefined,
+      httpGet: { ...httpGet, path: at, port: status, scheme: 'HTTP' },
+    };
+  }
+
+  /** A gRPC probe has no path to choose by, so each probed port gets a port of the sidecar. */
+  #grpcDoor(port: number): number {
+    const doors = this.all.filter((door) => door.kind === 'grpc');
+    const known = doors.find((door) => door.port === port);
+    const at = known?.at ?? firstGrpcProbe + doors.length;
+    if (at > lastPort)
+      throw new SpiffeError(
+        'INVALID_ARGUMENT',
+        `at most ${doors.length} ports may have a gRPC probe`,
+      );
+    if (known === undefined) this.all.push({ kind: 'grpc', at, port });
+    return at;
+  }
+
+  #isRedirected(port: number): boolean {
+    return (
+      Number.isInteger(port) &&
+      port > 0 &&
+      port < 65_536 &&
+      !isSidecarPort(port) &&
+      !hasPort(this.#excluded, port)
+    );
+  }
+}
+
+export function isSidecarPort(port: number): boolean {
+  const { outbound, inbound, rulesCheck } = sidecar.ports;
+  return port === outbound || port === inbound || (port >= rulesCheck && port <= lastPort);
+}
+
+/** With its leading slash, and escaped. */
+function requestPath(path = ''): string {
+  const { pathname, search } = new URL(`http://pod/${path.replace(/^\//, '')}`);
+  return pathname + search;
+}

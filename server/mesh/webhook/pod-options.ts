@@ -1,0 +1,92 @@
+import { z } from 'zod';
+import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
+import type { Labels } from '../../../common/kube/kube-object.ts';
+import type { PortRange } from '../../../common/mesh/sidecar.ts';
+import { scopeAnnotation, scopePattern } from '../model/facts.ts';
+
+/** Written by the webhook, read by the CNI plugin. */
+export const redirectAnnotation = 'sigil/redirect';
+
+const list = z
+  .string()
+  .default('')
+  .transform((text) =>
+    text
+      .split(',')
+      .map((item) => item.trim())
+      .filter(Boolean),
+  );
+const portsRule = 'must be ports or ranges from 1 to 65535, such as "9090,8000-8010"';
+const range = z
+  .string()
+  .regex(/^\d+(-\d+)?$/, portsRule)
+  .transform((text): PortRange => [Number.parseInt(text, 10), Number(text.split('-').at(-1))])
+  .refine(([first, last]) => first >= 1 && first <= last && last <= 65_535, portsRule);
+const ports = list.pipe(z.array(range).max(256)).transform(mergeRanges);
+const network = z
+  .string()
+  .refine(
+    (text) => !/:.*\./.test(text) && [z.cidrv4(), z.cidrv6()].some((kind) => kind.safeParse(text).success),
+    'must be networks, such as "10.0.0.0/8,fd00::/64"',
+  );
+const quantity = z
+  .string()
+  .regex(/^\d+(\.\d+)?(m|k|M|G|[KMG]i)?$/, 'must be a quantity, such as "100m" or "128Mi"');
+
+const schema = z.object({
+  'sigil/exclude-inbound-ports': ports,
+  'sigil/exclude-outbound-ports': ports,
+  'sigil/exclude-outbound-networks': list.pipe(z.array(network.toLowerCase()).max(256)),
+  'sigil/server-first-ports': ports,
+  'sigil/identity': z
+    .string()
+    .max(2048)
+    .regex(/^(default|spiffe:\/\/[-a-z\d._]+(\/[-\w.]+)+)$/, 'must be a SPIFFE ID or "default"')
+    .optional(),
+  'sigil/proxy-workers': z
+    .string()
+    .regex(/^[1-9]\d?$/, 'must be a number from 1 to 99')
+    .default('1')
+    .transform(Number),
+  'sigil/proxy-cpu': quantity.default('50m'),
+  'sigil/proxy-memory': quantity.default('48Mi'),
+  'sigil/proxy-cpu-limit': quantity.optional(),
+  'sigil/proxy-memory-limit': quantity.optional(),
+  [scopeAnnotation]: z
+    .string()
+    .regex(scopePattern, 'must be namespaces, such as "shop,billing"')
+    .optional(),
+});
+
+export type PodOptions = z.output<typeof schema>;
+
+/** The pod's annotations over those of its namespace. Throws INVALID_ARGUMENT for a wrong or unknown one. */
+export function readPodOptions(ofNamespace: Labels = {}, ofPod: Labels = {}): PodOptions {
+  const refusal = (name: string, rule: string) =>
+    new SpiffeError(
+      'INVALID_ARGUMENT',
+      `annotation ${name} of the ${name in ofPod ? 'pod' : 'namespace'} ${rule}`,
+    );
+  if (scopeAnnotation in ofPod) throw refusal(scopeAnnotation, 'belongs on the namespace');
+  const all = { ...ofNamespace, ...ofPod };
+  const unknown = Object.keys(all).find(
+    (name) => name.startsWith('sigil/') && name !== redirectAnnotation && !(name in schema.shape),
+  );
+  if (unknown !== undefined)
+    throw refusal(unknown, `is unknown; there are ${Object.keys(schema.shape).join(', ')}`);
+  const parsed = schema.safeParse(all);
+  if (parsed.success) return parsed.data;
+  const [issue] = parsed.error.issues;
+  throw refusal(String(issue?.path[0]), issue?.message ?? '');
+}
+
+/** Sorted, and without overlaps. */
+export function mergeRanges(ranges: readonly PortRange[]): PortRange[] {
+  const merged: [number, number][] = [];
+  for (const [first, last] of ranges.toSorted(([a], [b]) => a - b)) {
+    const before = merged.at(-1);
+    if (before !== undefined && first <= before[1]) before[1] = Math.max(before[1], last);
+    else merged.push([first, last]);
+  }
+  return merged;
+}

@@ -1,0 +1,96 @@
+import type { Clock } from '../../../common/clock/clock.ts';
+import { messageOf } from '../../../common/errors/spiffe-error.ts';
+import {
+  createHttpServer,
+  type HttpServer,
+  type HttpTls,
+} from '../../../common/http/http-server.ts';
+import type { KubeClient } from '../../../common/kube/kube-client.ts';
+import type { KubeObject, Labels } from '../../../common/kube/kube-object.ts';
+import { ListWatch } from '../../../common/kube/list-watch.ts';
+import { repeat } from '../../../common/lifecycle/repeat.ts';
+import type { Logger } from '../../../common/log/logger.ts';
+import type { InjectionSettings } from './inject.ts';
+import { answerReview } from './review.ts';
+import { WebhookTrust } from './trust.ts';
+
+interface WebhookOptions {
+  readonly settings: InjectionSettings;
+  readonly ownNamespace: string;
+  readonly host: string;
+  readonly port: number;
+  readonly client: KubeClient;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Listens once the API server trusts it and the nodes are known. Its loops end with the signal. */
+export async function startWebhook(
+  options: WebhookOptions,
+  signal: AbortSignal,
+): Promise<HttpServer> {
+  const { client, clock, host, log, port } = options;
+  const oldNodes = new Map<string, Labels>();
+  const onObject = (name: string, node: KubeObject | undefined) => {
+    if (node !== undefined && lacksNativeSidecars(node))
+      oldNodes.set(name, node.metadata.labels ?? {});
+    else oldNodes.delete(name);
+  };
+  const nodes = new ListWatch({
+    client,
+    clock,
+    path: '/api/v1/nodes',
+    onObject,
+    onState: () => undefined,
+  });
+  void nodes.run(signal);
+
+  const trust = new WebhookTrust(client, options.ownNamespace, clock);
+  let lastReason = '';
+  const onFailure = (error: unknown): undefined => {
+    const reason = messageOf(error);
+    if (reason !== lastReason)
+      log.warn('A call to the API server failed and is tried again', { reason });
+    lastReason = reason;
+  };
+  let tls: HttpTls;
+  for (;;) {
+    const first = await trust.tend(signal).catch(onFailure);
+    if (first !== undefined && nodes.isComplete) {
+      tls = first;
+      break;
+    }
+    if (nodes.failure !== undefined) onFailure(nodes.failure);
+    await clock.sleep(500, signal);
+  }
+  void repeat(
+    { clock, everyMs: 10_000, signal, onFailure },
+    async () => (tls = await trust.tend(signal)),
+  );
+
+  const getNamespace = async (name: string) =>
+    (await client.get(`/api/v1/namespaces/${name}`, new AbortController().signal)) as KubeObject;
+  return createHttpServer({
+    host,
+    port,
+    log,
+    tls: () => tls,
+    acceptBodies: true,
+    // An API server takes objects of 3 MiB, and opens a connection for each pod of a burst.
+    longestBodyBytes: 4 * 1024 * 1024,
+    mostConnections: 4096,
+    patience: { idleMs: outlastsApiServerMs },
+    routes: {
+      '/inject': ({ body }) => answerReview(body, { ...options, getNamespace, oldNodes }),
+      '/ready': () => ({ status: 200, contentType: 'application/json', body: '{}' }),
+    },
+  });
+}
+
+function lacksNativeSidecars({ status }: KubeObject): boolean {
+  const { kubeletVersion = '' } = (status?.['nodeInfo'] ?? {}) as { kubeletVersion?: string };
+  return Number(/^v1\.(\d+)/.exec(kubeletVersion)?.[1]) < 29;
+}
+
+/** It closes idle connections after 90 s. If we closed first, a review could be lost in that moment. */
+const outlastsApiServerMs = 120_000;

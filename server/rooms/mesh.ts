@@ -1,0 +1,34 @@
+import { meshAgentMethods } from '../api/mesh/agent-methods.ts';
+import { meshOperatorMethods } from '../api/mesh/operator-methods.ts';
+import { callerIdOf } from '../authorization/caller.ts';
+import type { ServerContext } from '../context.ts';
+import { ClusterMesh, createMeshMetrics } from '../mesh/cluster-mesh.ts';
+import type { AttestationRoom } from './attestation.ts';
+import type { RegistrarRoom } from './registrar.ts';
+import type { Room } from './room.ts';
+
+/** Makes the table for the sidecars of each cluster that has a `mesh` block, and explains their calls. */
+export function startMesh(
+  context: ServerContext,
+  { agents }: AttestationRoom,
+  { registrars }: RegistrarRoom,
+): Room {
+  const { clock, config, lifecycle, version } = context;
+  const metrics = createMeshMetrics(context.metrics);
+  const meshes = registrars.flatMap((registrar) => {
+    const settings = config.registration.find(({ name }) => name === registrar.name)?.mesh;
+    const log = context.log.child({ subsystem_name: 'mesh', cluster: registrar.name });
+    return settings === undefined
+      ? []
+      : new ClusterMesh({ registrar, settings, version, clock, log, metrics });
+  });
+  return {
+    methods: [
+      ...meshAgentMethods(meshes, (call) => agents.selectorsOf(callerIdOf(call)), clock),
+      ...meshOperatorMethods(meshes),
+    ],
+    onServing() {
+      for (const mesh of meshes) void mesh.run(lifecycle.signal);
+    },
+  };
+}
