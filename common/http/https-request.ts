@@ -122,7 +122,8 @@ function answered(
   return promise;
 }
 
-async function readBody(response: IncomingMessage, limit: number): Promise<Buffer> {
+/** Throws RESOURCE_EXHAUSTED above `limit` bytes. */
+export async function readBody(response: IncomingMessage, limit: number): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {

@@ -2,7 +2,7 @@ import type { ErrorCode } from '../errors/codes.ts';
 import { messageOf, SpiffeError } from '../errors/spiffe-error.ts';
 
 /** Runs one step of an attestation. What it throws becomes the cause of an error with this code and text. */
-type Step = <T>(code: ErrorCode, text: string, run: () => T | Promise<T>) => Promise<T>;
+export type Step = <T>(code: ErrorCode, text: string, run: () => T | Promise<T>) => Promise<T>;
 
 /** The node learns which step failed. Why it failed stays in the cause, which only the log shows. */
 export function createServerStep(plugin: string): Step {

@@ -46,7 +46,8 @@ export function parseDer(der: Uint8Array, maxBytes: number): DerNode {
   return root;
 }
 
-function readBer(input: string): DerNode {
+/** For CMS, which need not be DER. Takes the bytes as Latin-1. Throws MalformedDer. */
+export function readBer(input: string): DerNode {
   try {
     const root = forge.fromDer(input, { decodeBitStrings: false, maxDepth: deepest });
     return refuseHighTags(root);

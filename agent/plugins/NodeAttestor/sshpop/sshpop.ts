@@ -1,6 +1,7 @@
 import { createPublicKey, randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import { definePlugin } from '../../../../common/catalog/plugin.ts';
+import { textOr } from '../../../../common/config/endpoint.ts';
 import { SpiffeError } from '../../../../common/errors/spiffe-error.ts';
 import { readSavedFile } from '../../../../common/files/saved-file.ts';
 import {
@@ -18,16 +19,9 @@ import { parseKeyLine, type SshKey } from '../../../../common/ssh/public-key.ts'
 import { signSsh } from '../../../../common/ssh/signature.ts';
 import type { NodeAttestor } from '../../../attestor/node-attestor.ts';
 
-/** As in SPIRE, an empty path means the default. */
-const pathOr = (usual: string) =>
-  z
-    .string()
-    .overwrite((path) => path || usual)
-    .default(usual);
-
 const schema = z.strictObject({
-  host_key_path: pathOr('/etc/ssh/ssh_host_rsa_key'),
-  host_cert_path: pathOr('/etc/ssh/ssh_host_rsa_key-cert.pub'),
+  host_key_path: textOr('/etc/ssh/ssh_host_rsa_key'),
+  host_cert_path: textOr('/etc/ssh/ssh_host_rsa_key-cert.pub'),
 });
 
 type Config = z.output<typeof schema>;

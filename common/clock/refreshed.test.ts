@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { FakeClock } from '../../testkit/fake-clock.ts';
+import { Refreshed } from './refreshed.ts';
+
+test('callers share a load until it is old, and misses wait for the next one', async () => {
+  const clock = new FakeClock();
+  let loads = 0;
+  const value = new Refreshed(clock, 10_000, async () => ++loads);
+  assert.deepEqual(await Promise.all([value.get(), value.get()]), [1, 1]);
+  const misses = Promise.all([value.get(() => false), value.get(() => false)]);
+  await clock.advance(1999);
+  assert.equal(await value.get(), 1);
+  await clock.advance(1);
+  assert.deepEqual(await misses, [2, 2]);
+  await clock.advance(10_000);
+  assert.equal(await value.get(), 3);
+});
+
+test('a failure is not kept', async () => {
+  const clock = new FakeClock();
+  const answers = [undefined, 'up'];
+  const value = new Refreshed(clock, 10_000, async () => answers.shift() ?? assert.fail('down'));
+  await assert.rejects(value.get(), /down/);
+  await clock.advance(2000);
+  assert.equal(await value.get(), 'up');
+});

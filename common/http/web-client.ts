@@ -1,0 +1,111 @@
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import { request as requestHttps } from 'node:https';
+import type { z } from 'zod';
+import { Backoff } from '../clock/backoff.ts';
+import type { Clock } from '../clock/clock.ts';
+import { withDeadline } from '../clock/deadline.ts';
+import { SpiffeError, messageOf, hasCode } from '../errors/spiffe-error.ts';
+import { parseJsonAs } from '../text/json-as.ts';
+import { systemRoots } from '../x509/system-roots.ts';
+import { readBody } from './https-request.ts';
+import { request as requestHttp } from './node-http.ts';
+
+export interface WebRequest {
+  readonly method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
+  readonly headers?: Readonly<Record<string, string>>;
+  /** An object is sent as JSON. */
+  readonly body?: string | object;
+  readonly signal: AbortSignal;
+}
+
+export interface WebResponse {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Buffer;
+}
+
+/** An answer that is no success. The text has neither query nor body, which may hold secrets. */
+export class HttpRefusal extends SpiffeError {
+  readonly status: number;
+
+  constructor(url: string, status: number) {
+    super('UNAVAILABLE', `${nameOf(url)} answered with status ${status}`);
+    this.status = status;
+  }
+}
+
+/** For `catch`: status 404 becomes undefined. */
+export function unlessMissing(error: unknown): undefined {
+  if (!(error instanceof HttpRefusal && error.status === 404)) throw error;
+}
+
+/** Calls the services of clouds and registries: three attempts, each limited in time and size. Follows no redirect. */
+export class WebClient {
+  readonly #clock: Clock;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Returns any status. Throws UNAVAILABLE when no whole answer comes. */
+  async send(url: string, request: WebRequest): Promise<WebResponse> {
+    const backoff = new Backoff({ initialMs: 500, maxMs: 2000 });
+    for (let attempt = 1; ; attempt++) {
+      const isLast = attempt === mostAttempts;
+      try {
+        const response = await withDeadline(this.#clock, timeoutMs, request.signal, (signal) =>
+          exchange(new URL(url), { ...request, signal }),
+        );
+        if (isLast || (response.status < 500 && response.status !== 429)) return response;
+      } catch (cause) {
+        request.signal.throwIfAborted();
+        if (isLast || hasCode(cause, 'RESOURCE_EXHAUSTED'))
+          throw new SpiffeError('UNAVAILABLE', `${nameOf(url)}: ${messageOf(cause)}`, { cause });
+      }
+      await this.#clock.sleep(backoff.next(), request.signal);
+    }
+  }
+
+  /** The body of a success. Throws HttpRefusal for any other status. */
+  async read(url: string, request: WebRequest): Promise<Buffer> {
+    const { status, body } = await this.send(url, request);
+    if (status >= 300) throw new HttpRefusal(url, status);
+    return body;
+  }
+
+  async readJson<T>(schema: z.ZodType<T>, url: string, request: WebRequest): Promise<T> {
+    return parseJsonAs(schema, await this.read(url, request), `the answer of ${nameOf(url)}`);
+  }
+}
+
+async function exchange(url: URL, { body, ...request }: WebRequest): Promise<WebResponse> {
+  const isJson = typeof body === 'object';
+  const headers = {
+    'user-agent': 'sigil',
+    ...(isJson && { 'content-type': 'application/json' }),
+    ...request.headers,
+  };
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    // Plain HTTP is for metadata services, which no proxy may stand before.
+    const sent =
+      url.protocol === 'https:'
+        ? requestHttps(url, { ...request, headers, ca: [...systemRoots()] }, resolve)
+        : requestHttp(url, { ...request, headers, agent: false }, resolve);
+    sent.on('error', reject).end(isJson ? JSON.stringify(body) : body);
+  });
+  return {
+    status: response.statusCode ?? 0,
+    headers: response.headers,
+    body: await readBody(response, mostBytes),
+  };
+}
+
+function nameOf(url: string): string {
+  const { origin, pathname } = new URL(url);
+  return origin + pathname;
+}
+
+const mostAttempts = 3;
+const timeoutMs = 10_000;
+/** Room for a page of a scale set, or the bill of materials of an image. */
+const mostBytes = 16 * 1024 * 1024;
