@@ -41,7 +41,15 @@ export async function attestNodes(
   return { agents, nodes };
 }
 
-function blockOf(plugin: string, data: object): string {
-  const lines = Object.entries(data).map(([key, value]) => `${key} = ${JSON.stringify(value)}\n`);
-  return `"${plugin}" { plugin_data {\n${lines.join('')}} }`;
+/** The declaration of a plugin, without its type. */
+export function blockOf(plugin: string, data: object): string {
+  return `"${plugin}" { plugin_data ${hclOf(data)} }`;
+}
+
+function hclOf(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(hclOf).join(', ')}]`;
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  return `{\n${Object.entries(value)
+    .map(([key, item]) => `"${key}" = ${hclOf(item)}\n`)
+    .join('')}}`;
 }

@@ -1,0 +1,24 @@
+import { SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { createAgentStep } from '../../common/node-attestation/step.ts';
+import { Secret } from '../../common/secret/secret.ts';
+import type { NodeAttestor } from './node-attestor.ts';
+
+/** An attestor whose whole proof is a document from the metadata service of its cloud. */
+export function createDocumentAttestor(
+  type: string,
+  fetchPayload: (signal: AbortSignal) => Promise<Uint8Array>,
+): NodeAttestor {
+  const step = createAgentStep(type);
+  return {
+    type,
+    begin: async (signal) => ({
+      payload: new Secret(
+        await step('UNAVAILABLE', 'cannot ask the metadata service', () => fetchPayload(signal)),
+      ),
+      answer: () =>
+        Promise.reject(
+          new SpiffeError('INTERNAL', `nodeattestor(${type}): server issued unexpected challenge`),
+        ),
+    }),
+  };
+}

@@ -1,0 +1,43 @@
+import { z } from 'zod';
+import { endpointSchema } from '../config/endpoint.ts';
+import { SpiffeError } from '../errors/spiffe-error.ts';
+
+/** The keys that all plugins of AWS have. What is empty, the SDK finds by its own rules. */
+export const awsAccess = z.strictObject({
+  access_key_id: z.string().default(''),
+  secret_access_key: z.string().default(''),
+  endpoint: endpointSchema(),
+});
+
+/** Options for a client of the SDK. As in SPIRE, a variable may give one half of the key. Throws CONFIG_INVALID. */
+export function awsClientOptions(
+  access: z.output<typeof awsAccess>,
+  env: Readonly<Record<string, string | undefined>> = {},
+) {
+  const { access_key_id: id, secret_access_key: secret, endpoint } = access;
+  const options = {
+    ...(endpoint !== '' && { endpoint }),
+    maxAttempts: 3,
+    requestHandler: {
+      connectionTimeout: 10_000,
+      requestTimeout: 20_000,
+      throwOnRequestTimeout: true,
+    },
+  };
+  if (id === '' && secret === '') return options;
+  const accessKeyId = id || env['AWS_ACCESS_KEY_ID'];
+  const secretAccessKey = secret || env['AWS_SECRET_ACCESS_KEY'];
+  if (accessKeyId && secretAccessKey)
+    return { ...options, credentials: { accessKeyId, secretAccessKey } };
+  throw new SpiffeError(
+    'CONFIG_INVALID',
+    'access_key_id and secret_access_key must be set together',
+  );
+}
+
+/** For `catch`: the SDK's error of this name becomes undefined. */
+export function unlessNamed(name: string): (error: unknown) => undefined {
+  return (error) => {
+    if (!(error instanceof Error && error.name === name)) throw error;
+  };
+}

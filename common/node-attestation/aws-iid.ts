@@ -1,0 +1,9 @@
+import { z } from 'zod';
+import { defineMessage } from './message.ts';
+
+/** The instance identity document with its RSA-1024 signature and its PKCS #7, each as the metadata service gave it. */
+export const awsPayload = defineMessage({
+  document: z.string(),
+  signature: z.string().optional(),
+  rsa2048: z.string().min(1),
+});

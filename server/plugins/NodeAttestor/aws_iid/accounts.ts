@@ -1,0 +1,52 @@
+import { Refreshed } from '../../../../common/clock/refreshed.ts';
+import { awsClientOptions } from '../../../../common/cloud/aws.ts';
+import type { CloudHost } from '../../../attestation/cloud-node.ts';
+import { Account } from './account.ts';
+import { readAccountList, type AwsIidConfig } from './config.ts';
+import type { IdentityDocument } from './instance.ts';
+
+/** The configured way into each account, and its lists of members. A list that is not configured is undefined. */
+export function createAccounts(config: AwsIidConfig, { clock, env }: CloudHost) {
+  const { verify_organization: organization, validate_eks_cluster_membership: eks } = config;
+  const options = awsClientOptions(config, env);
+  const enter = (id: string, region: string, role: string) =>
+    new Account(
+      { ...options, region },
+      role ? `arn:${config.partition}:iam::${id}:role/${role}` : undefined,
+    );
+
+  function open({ accountId, region }: IdentityDocument) {
+    const account = enter(accountId, region, config.assume_role);
+    const clusterNodes =
+      eks &&
+      new Refreshed(clock, 30_000, (signal) =>
+        Array.fromAsync(account.clusterNodes(eks.eks_cluster_names, signal)),
+      );
+    return { account, clusterNodes };
+  }
+
+  const opened = new Map<string, ReturnType<typeof open>>();
+  return {
+    members:
+      organization &&
+      new Refreshed(clock, organization.org_account_map_ttl, async (signal) => {
+        const {
+          account_list_file: path,
+          management_account_id: id,
+          management_account_region: region,
+        } = organization;
+        if (path) return readAccountList(path);
+        return Array.fromAsync(enter(id, region, organization.assume_org_role).members(signal));
+      }),
+    of(document: IdentityDocument) {
+      const key = `${document.accountId} ${document.region}`;
+      const found = opened.get(key) ?? open(document);
+      if (opened.size >= mostOpened) opened.clear();
+      opened.set(key, found);
+      return found;
+    },
+  };
+}
+
+/** Anybody's account has genuine documents. */
+const mostOpened = 1024;

@@ -1,0 +1,73 @@
+import { definePlugin } from '../../../../common/catalog/plugin.ts';
+import { withDeadline } from '../../../../common/clock/deadline.ts';
+import { Refreshed } from '../../../../common/clock/refreshed.ts';
+import { awsPayload } from '../../../../common/node-attestation/aws-iid.ts';
+import { createServerStep } from '../../../../common/node-attestation/step.ts';
+import { cloudNode, demand, type CloudHost } from '../../../attestation/cloud-node.ts';
+import type { NodeAttestor } from '../../../attestation/node-attestor.ts';
+import { createAccounts } from './accounts.ts';
+import { awsIidConfig } from './config.ts';
+import { checkRootVolume, selectorsOf, tagsOf, verifyDocument } from './instance.ts';
+
+/** Admits an EC2 instance, once, by the identity document that AWS signed for it. */
+export const awsIid = definePlugin({
+  type: 'NodeAttestor',
+  name: 'aws_iid',
+  config: awsIidConfig,
+  create(config, host: CloudHost): NodeAttestor {
+    const accounts = createAccounts(config, host);
+    return {
+      async attest(payload, _challenge, signal) {
+        const ask = <T>(run: (limited: AbortSignal) => Promise<T>) =>
+          step('UNAVAILABLE', 'cannot ask the cloud', () =>
+            withDeadline(host.clock, 60_000, signal, run),
+          );
+        const signed = await step('INVALID_ARGUMENT', 'the payload is malformed', () =>
+          awsPayload.parse(payload),
+        );
+        const document = await step('PERMISSION_DENIED', 'the document is not accepted', () =>
+          verifyDocument(signed, config.keys),
+        );
+        const { accountId, instanceId, region } = document;
+        demand(
+          await ask(() => admits(accounts.members, accountId)),
+          `account ${accountId} is not active in the organization`,
+        );
+        const { account, clusterNodes } = accounts.of(document);
+        demand(
+          await ask(() => admits(clusterNodes, instanceId)),
+          `${instanceId} is in none of eks_cluster_names`,
+        );
+
+        const instance = await ask((limited) => account.findInstance(instanceId, limited));
+        demand(instance, `${instanceId} of account ${accountId} is not found running`);
+        if (
+          !config.skip_block_device &&
+          !config.account_ids_for_local_validation.includes(accountId)
+        )
+          checkRootVolume(instance);
+        const roles = config.disable_instance_profile_selectors
+          ? []
+          : await ask((limited) => account.listRoles(instance, limited));
+        const agentId = await step('INTERNAL', 'cannot make the agent ID', () =>
+          config.template.agentId(host.trustDomain, {
+            PluginName: 'aws_iid',
+            TrustDomain: host.trustDomain,
+            AccountID: accountId,
+            Region: region,
+            InstanceID: instanceId,
+            Tags: tagsOf(instance),
+          }),
+        );
+        return cloudNode('aws_iid', agentId, selectorsOf(document, instance, roles));
+      },
+    };
+  },
+});
+
+async function admits(list: Refreshed<string[]> | undefined, id: string): Promise<boolean> {
+  const has = (ids: readonly string[]) => ids.includes(id);
+  return list === undefined || has(await list.get(has));
+}
+
+const step = createServerStep('aws_iid');

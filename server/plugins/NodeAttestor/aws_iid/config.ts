@@ -1,0 +1,77 @@
+import { X509Certificate } from 'node:crypto';
+import { z } from 'zod';
+import { awsAccess } from '../../../../common/cloud/aws.ts';
+import { textOr } from '../../../../common/config/endpoint.ts';
+import { durationSchema } from '../../../../common/config/schema.ts';
+import { readSavedFile } from '../../../../common/files/saved-file.ts';
+import { readSetting } from '../../../../common/node-attestation/setting.ts';
+import { parseJsonAs } from '../../../../common/text/json-as.ts';
+import { parseAgentPathTemplate } from '../../../attestation/agent-path-template.ts';
+import { regionKeys } from './region-keys.ts';
+
+export type AwsIidConfig = z.output<typeof awsIidConfig>;
+
+const organization = z
+  .strictObject({
+    management_account_id: z.string().default(''),
+    assume_org_role: z.string().default(''),
+    management_account_region: textOr('us-west-2'),
+    org_account_map_ttl: durationSchema(60_000).prefault('3m'),
+    account_list_file: z.string().default(''),
+  })
+  .superRefine(
+    ({ management_account_id: id, assume_org_role: role, account_list_file: path }, context) => {
+      if (path ? id || role : !id || !role)
+        context.addIssue(
+          'needs either management_account_id with assume_org_role, or account_list_file',
+        );
+      else if (path) readSetting(context, 'account_list_file', () => readAccountList(path));
+    },
+  );
+
+/** The `plugin_data` of the server's aws_iid. */
+export const awsIidConfig = awsAccess
+  .extend({
+    assume_role: z.string().default(''),
+    partition: z.enum(['aws', 'aws-cn', 'aws-us-gov']).default('aws'),
+    skip_block_device: z.boolean().default(false),
+    account_ids_for_local_validation: z.array(z.string()).default([]),
+    disable_instance_profile_selectors: z.boolean().default(false),
+    agent_path_template: textOr(
+      '/{{ .PluginName }}/{{ .AccountID }}/{{ .Region }}/{{ .InstanceID }}',
+    ),
+    verify_organization: organization.optional(),
+    validate_eks_cluster_membership: z
+      .strictObject({ eks_cluster_names: z.array(z.string()).default([]) })
+      .optional(),
+    region_certificate_paths: z.record(z.string(), z.string()).default({}),
+  })
+  .transform((written, context) => ({
+    ...written,
+    template: readSetting(context, 'agent_path_template', () =>
+      parseAgentPathTemplate(written.agent_path_template),
+    ),
+    keys: readSetting(context, 'region_certificate_paths', () =>
+      readKeys(written.region_certificate_paths),
+    ),
+  }));
+
+/** Throws unless the file is a JSON list of account IDs. */
+export function readAccountList(path: string): string[] {
+  return parseJsonAs(
+    z.array(z.string().regex(/^\d{12}$/)),
+    readSavedFile(path),
+    'the list of 12-digit account IDs',
+  );
+}
+
+function readKeys(paths: Readonly<Record<string, string>>): ReadonlyMap<string, Uint8Array> {
+  const keyIn = (path: string) =>
+    new X509Certificate(readSavedFile(path)).publicKey.export({ type: 'spki', format: 'der' });
+  return new Map([
+    ...Object.entries(regionKeys).map(
+      ([region, key]) => [region, Buffer.from(key, 'base64')] as const,
+    ),
+    ...Object.entries(paths).map(([region, path]) => [region, keyIn(path)] as const),
+  ]);
+}
