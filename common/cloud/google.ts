@@ -1,0 +1,55 @@
+import { z } from 'zod';
+import type { Clock } from '../clock/clock.ts';
+import { withDeadline } from '../clock/deadline.ts';
+import { endpointSchema } from '../config/endpoint.ts';
+import { readSavedFile } from '../files/saved-file.ts';
+import { WebClient, type WebRequest } from '../http/web-client.ts';
+import { parseJsonAs } from '../text/json-as.ts';
+
+/** Calls a path of one REST API. Throws as `WebClient.readJson` does. */
+export type GoogleApi = <T>(schema: z.ZodType<T>, path: string, request: WebRequest) => Promise<T>;
+
+const usualTokenUrl = 'https://oauth2.googleapis.com/token';
+
+/** The keys that all plugins of Google Cloud have. Without a file, the application default credentials count. */
+export const googleAccess = z.strictObject({
+  service_account_file: z.string().default(''),
+  token_endpoint: endpointSchema(usualTokenUrl),
+});
+
+/** Dials nothing yet. Throws when the file is no key of a service account. */
+export async function createGoogleApi(
+  endpoint: string,
+  access: z.output<typeof googleAccess>,
+  clock: Clock,
+): Promise<GoogleApi> {
+  const { GoogleAuth, JWT, gaxios } = await import('google-auth-library');
+  const { service_account_file: file, token_endpoint: tokenUrl } = access;
+  // The library has no option for this address.
+  const transporter = new gaxios.Gaxios({ timeout: timeoutMs });
+  transporter.interceptors.request.add({
+    resolved: (request) =>
+      Promise.resolve(
+        request.url.href === usualTokenUrl ? { ...request, url: new URL(tokenUrl) } : request,
+      ),
+  });
+  const key = file !== '' && parseJsonAs(accountKey, readSavedFile(file), 'service_account_file');
+  // Every path names its project; without one here, the library runs gcloud to find it.
+  const auth = key
+    ? new JWT({ scopes, email: key.client_email, key: key.private_key, transporter })
+    : new GoogleAuth({ scopes, projectId: 'unused', clientOptions: { transporter } });
+  const web = new WebClient(clock);
+  return async (schema, path, request) => {
+    const headers = await withDeadline(clock, timeoutMs, request.signal, () =>
+      auth.getRequestHeaders(),
+    );
+    return web.readJson(schema, endpoint + path, {
+      ...request,
+      headers: Object.fromEntries(headers),
+    });
+  };
+}
+
+const scopes = 'https://www.googleapis.com/auth/cloud-platform';
+const accountKey = z.object({ client_email: z.string(), private_key: z.string() });
+const timeoutMs = 30_000;

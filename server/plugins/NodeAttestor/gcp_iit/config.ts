@@ -1,0 +1,30 @@
+import { z } from 'zod';
+import { googleAccess } from '../../../../common/cloud/google.ts';
+import { endpointSchema, textOr } from '../../../../common/config/endpoint.ts';
+import { readSetting } from '../../../../common/node-attestation/setting.ts';
+import { parseAgentPathTemplate } from '../../../attestation/agent-path-template.ts';
+
+export type GcpIitConfig = z.output<typeof gcpIitConfig>;
+
+/** The `plugin_data` of the server's gcp_iit. */
+export const gcpIitConfig = googleAccess
+  .extend({
+    projectid_allow_list: z.array(z.string()).min(1),
+    agent_path_template: textOr('/{{ .PluginName }}/{{ .ProjectID }}/{{ .InstanceID }}'),
+    use_instance_metadata: z.boolean().default(false),
+    allowed_label_keys: z.array(z.string()).default([]),
+    allowed_metadata_keys: z.array(z.string()).default([]),
+    max_metadata_value_size: z
+      .int()
+      .min(0)
+      .overwrite((bytes) => bytes || 128)
+      .default(128),
+    keys_endpoint: endpointSchema('https://www.googleapis.com/oauth2/v3/certs'),
+    compute_endpoint: endpointSchema('https://compute.googleapis.com'),
+  })
+  .transform((written, context) => ({
+    ...written,
+    template: readSetting(context, 'agent_path_template', () =>
+      parseAgentPathTemplate(written.agent_path_template),
+    ),
+  }));
