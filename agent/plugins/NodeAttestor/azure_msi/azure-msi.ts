@@ -1,0 +1,22 @@
+import { z } from 'zod';
+import { definePlugin } from '../../../../common/catalog/plugin.ts';
+import type { Clock } from '../../../../common/clock/clock.ts';
+import { AzureMetadata, azureMetadataEndpoint } from '../../../../common/cloud/azure-metadata.ts';
+import { msiPayload, resourceIdSchema } from '../../../../common/node-attestation/azure.ts';
+import { createDocumentAttestor } from '../../../attestor/document-attestor.ts';
+
+/** Attests an Azure virtual machine by a token of its managed identity. */
+export const azureMsi = definePlugin({
+  type: 'NodeAttestor',
+  name: 'azure_msi',
+  config: z.strictObject({
+    resource_id: resourceIdSchema,
+    metadata_endpoint: azureMetadataEndpoint,
+  }),
+  create(config, { clock }: { readonly clock: Clock }) {
+    const metadata = new AzureMetadata(config.metadata_endpoint, clock);
+    return createDocumentAttestor('azure_msi', async (signal) =>
+      msiPayload.encode({ token: await metadata.token(config.resource_id, signal) }),
+    );
+  },
+});

@@ -1,0 +1,145 @@
+// SPIRE has no setting for Azure's addresses, so it is no peer here.
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { azureImds as agentSide } from '../../../agent/plugins/NodeAttestor/azure_imds/azure-imds.ts';
+import { azureImds } from '../../../server/plugins/NodeAttestor/azure_imds/azure-imds.ts';
+import { temporaryFolder } from '../../../testkit/temporary-folder.ts';
+import { serveWeb } from '../../../testkit/web-service.ts';
+import { fromSources } from '../../local/harness/programs.ts';
+import { inWorkspace } from '../../local/harness/workspace.ts';
+import { attestNodes } from '../../spire/attested-nodes.ts';
+import { assertRefused, flipped } from '../exchange.ts';
+import { endpoints, ids } from './azure.ts';
+import { clock, create, exchange } from './host.ts';
+import { createSigner } from './signers.ts';
+
+const root = createSigner('root');
+const issuer = createSigner('issuer', root);
+const issuerUrl = await serveWeb(() => new X509Certificate(readFileSync(issuer.path)).raw);
+const signerFor = (name: string, by = issuer) =>
+  createSigner(
+    name,
+    by,
+    `subjectAltName=DNS:${name}`,
+    `authorityInfoAccess=caIssuers;URI:${issuerUrl}/CA%2001.crt`,
+  );
+const azure = signerFor('westeurope.metadata.azure.com');
+const stranger = signerFor('notmetadata.azure.com');
+const tokenPath = join(temporaryFolder(), 'token');
+writeFileSync(tokenPath, 'right\n');
+
+const serverWith = (tenant: object) => ({
+  ...endpoints,
+  issuer_host: new URL(issuerUrl).host,
+  trust_bundle_path: root.path,
+  tenants: { 'demo.test': tenant },
+});
+
+async function serveMetadata({
+  facts = {},
+  pool = '',
+  domain = 'demo.test',
+  sign = (text: string): Buffer => azure.sign(text, '-noattr'),
+}) {
+  const url = await serveWeb(({ route, query }) => {
+    if (route === 'GET /metadata/instance')
+      return { compute: { subscriptionId: ids.subscription, vmScaleSetName: pool } };
+    assert.equal(route, 'GET /metadata/attested/document');
+    const text = JSON.stringify({
+      nonce: query.get('nonce'),
+      vmId: ids.vm,
+      subscriptionId: ids.subscription,
+      ...facts,
+    });
+    return { encoding: 'pkcs7', signature: sign(text).toString('base64') };
+  });
+  return { tenant_domain: domain, metadata_endpoint: url };
+}
+
+async function attest(node: Parameters<typeof serveMetadata>[0], data = {}, host = {}) {
+  const server = {
+    ...serverWith({ token_auth: { app_id: 'sigil', token_path: tokenPath } }),
+    ...data,
+  };
+  return exchange(
+    await create(agentSide, await serveMetadata(node)),
+    await create(azureImds, server, host),
+  );
+}
+
+const shared = [
+  'network-security-group:net:edge',
+  'resource-group:apps',
+  `subscription-id:${ids.subscription}`,
+  'virtual-network-subnet:mesh:front',
+  'virtual-network:mesh',
+  'vm-location:westeurope',
+];
+
+test('our two programs give a machine the ID and selectors that SPIRE gives', () =>
+  inWorkspace(async (workspace) => {
+    const server = serverWith({
+      secret_auth: { app_id: 'sigil', app_secret: 'right' },
+      allowed_vm_tags: ['team'],
+      restrict_to_subscriptions: [ids.subscription],
+    });
+    const { nodes } = await attestNodes(workspace, fromSources, 'azure_imds', {
+      server,
+      agents: [await serveMetadata({})],
+    });
+    assert.deepEqual(nodes[`/spire/agent/azure_imds/${ids.tenant}/${ids.subscription}/${ids.vm}`], {
+      canReattest: false,
+      selectors: [...shared, 'vm-name:web', 'vm-tag:team:a'].map((value) => `azure_imds:${value}`),
+    });
+  }));
+
+test('a member of a scale set is found on a later page', async () => {
+  assert.deepEqual((await attest({ pool: 'pool', facts: { vmId: ids.member } })).values, [
+    ...shared,
+    'vm-name:pool_1',
+    'vmss-name:pool',
+  ]);
+});
+
+for (const [what, attempt, reason] of [
+  ['a replayed document', () => attest({ facts: { nonce: 'earlier' } }), /another nonce/],
+  [
+    'a forged signature',
+    () => attest({ sign: (text) => flipped(azure.sign(text)) }),
+    /does not verify/,
+  ],
+  [
+    'a truncated document',
+    () => attest({ sign: (text) => azure.sign(text).subarray(0, 900) }),
+    /not DER/,
+  ],
+  [
+    "a stranger who encloses Azure's certificate",
+    () => attest({ sign: (text) => stranger.sign(text, '-certfile', azure.path) }),
+    /metadata_domains/,
+  ],
+  [
+    'a signer of another issuer',
+    () => attest({ sign: signerFor('metadata.azure.com', createSigner('issuer')).sign }),
+    /unknown authority/,
+  ],
+  ['a root that is not built in', () => attest({}, { trust_bundle_path: '' }), /unknown authority/],
+  [
+    'an expired signer',
+    () => attest({}, {}, { clock: { ...clock, now: () => Date.now() + 2 * 86_400_000 } }),
+    /expired/,
+  ],
+  ['an issuer on another host', () => attest({}, { issuer_host: 'localhost' }), /issuer_host/],
+  ['a foreign tenant', () => attest({ domain: 'other.test' }), /not in tenants/],
+  ['a foreign subscription', () => attest({ facts: { subscriptionId: ids.tenant } }), /not found/],
+  [
+    'an excluded subscription',
+    () => attest({}, serverWith({ restrict_to_subscriptions: ['other'] })),
+    /restrict_to/,
+  ],
+  ['a scale set that the machine is not in', () => attest({ pool: 'pool' }), /not found/],
+] satisfies [string, () => Promise<unknown>, RegExp][])
+  test(`refuses ${what}`, () => assertRefused(attempt(), 'PERMISSION_DENIED', reason));

@@ -1,0 +1,104 @@
+import { randomBytes, X509Certificate } from 'node:crypto';
+import { z } from 'zod';
+import { definePlugin } from '../../../../common/catalog/plugin.ts';
+import { Refreshed } from '../../../../common/clock/refreshed.ts';
+import { AzureResources } from '../../../../common/cloud/azure-resources.ts';
+import { WebClient } from '../../../../common/http/web-client.ts';
+import { imdsAnswer } from '../../../../common/node-attestation/azure.ts';
+import { createServerStep } from '../../../../common/node-attestation/step.ts';
+import { parseCertificate } from '../../../../common/x509/certificate.ts';
+import { verifiedPaths } from '../../../../common/x509/path.ts';
+import { cloudNode, demand, type CloudHost } from '../../../attestation/cloud-node.ts';
+import type { NodeAttestor } from '../../../attestation/node-attestor.ts';
+import { azureImdsConfig, type AzureImdsConfig } from './config.ts';
+import { openDocument } from './document.ts';
+import { findMachine, selectorsOf } from './machine.ts';
+
+/** Admits an Azure virtual machine, once, by a document that Azure signed with our nonce. */
+export const azureImds = definePlugin({
+  type: 'NodeAttestor',
+  name: 'azure_imds',
+  config: azureImdsConfig,
+  create(config, host: CloudHost): NodeAttestor {
+    const tenants = tenantsOf(config, host);
+    return {
+      async attest(_payload, challenge, signal) {
+        const nonce = randomBytes(16).toString('hex');
+        const answer = await challenge(Buffer.from(nonce));
+        const { document, metadata } = await step(
+          'INVALID_ARGUMENT',
+          'the answer is malformed',
+          () => imdsAnswer.parse(answer),
+        );
+        const { vmId, subscriptionId, signer, issuerUrl, ...signed } = await check(() =>
+          openDocument(document.signature, config),
+        );
+        demand(signed.nonce === nonce, 'the document has another nonce');
+        const issuer = await ask(() => new WebClient(host.clock).read(issuerUrl, { signal }));
+        await check(() =>
+          verifiedPaths(
+            signer,
+            [parseCertificate(new X509Certificate(issuer).raw)],
+            config.roots,
+            host.clock.now(),
+          ),
+        );
+
+        // The agent only chooses whose credentials are used; they must then find the machine.
+        const tenant = tenants.find(({ domain }) => domain === metadata.agentDomain);
+        demand(tenant, `${JSON.stringify(metadata.agentDomain)} is not in tenants`);
+        const { restrict_to_subscriptions: allowed } = tenant;
+        demand(
+          allowed.length === 0 || allowed.includes(subscriptionId),
+          `${subscriptionId} is not in restrict_to_subscriptions`,
+        );
+        const place = { subscriptionId, vmId, vmssName: metadata.vmssName };
+        const machine = await ask(() => findMachine(tenant.resources, place, signal));
+        demand(machine, `virtual machine ${vmId} is not found in ${tenant.domain}`);
+
+        const data = {
+          PluginName: 'azure_imds',
+          TenantID: await ask(() => tenant.id.get()),
+          SubscriptionID: subscriptionId,
+          VMID: vmId,
+        };
+        const agentId = await step('INTERNAL', 'cannot make the agent ID', () =>
+          config.template.agentId(host.trustDomain, data),
+        );
+        return cloudNode(
+          'azure_imds',
+          agentId,
+          selectorsOf(place, machine, tenant.allowed_vm_tags),
+        );
+      },
+    };
+  },
+});
+
+function tenantsOf(config: AzureImdsConfig, host: CloudHost) {
+  return Object.entries(config.tenants).map(([domain, written]) => ({
+    ...written,
+    domain,
+    resources: new AzureResources({
+      ...host,
+      endpoints: config,
+      tenant: domain,
+      app: written.secret_auth ?? written.token_auth,
+    }),
+    id: new Refreshed(host.clock, Infinity, (signal) =>
+      new WebClient(host.clock).readJson(
+        tenantId,
+        `${config.login_endpoint}/${domain}/.well-known/openid-configuration`,
+        { signal },
+      ),
+    ),
+  }));
+}
+
+const tenantId = z
+  .object({ issuer: z.string() })
+  .transform(({ issuer }) => issuer.split('/')[3])
+  .pipe(z.guid());
+const step = createServerStep('azure_imds');
+const check = <T>(run: () => T) => step('PERMISSION_DENIED', 'the document is not accepted', run);
+const ask = <T>(run: () => Promise<T>) => step('UNAVAILABLE', 'cannot ask the cloud', run);

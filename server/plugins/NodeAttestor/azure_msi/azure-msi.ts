@@ -1,0 +1,68 @@
+import { z } from 'zod';
+import { definePlugin } from '../../../../common/catalog/plugin.ts';
+import { AzureMetadata } from '../../../../common/cloud/azure-metadata.ts';
+import { AzureResources } from '../../../../common/cloud/azure-resources.ts';
+import { msiPayload } from '../../../../common/node-attestation/azure.ts';
+import { createServerStep } from '../../../../common/node-attestation/step.ts';
+import { cloudNode, demand, type CloudHost } from '../../../attestation/cloud-node.ts';
+import type { NodeAttestor } from '../../../attestation/node-attestor.ts';
+import { createTokenVerifier } from '../../../attestation/token-issuer.ts';
+import { azureMsiConfig } from './config.ts';
+import { findSelectors } from './machine.ts';
+
+/** Admits an Azure virtual machine, once, by a token of its system-assigned identity. */
+export const azureMsi = definePlugin({
+  type: 'NodeAttestor',
+  name: 'azure_msi',
+  config: azureMsiConfig,
+  create(config, host: CloudHost): NodeAttestor {
+    const keysUrl = `${config.login_endpoint}/common/discovery/keys`;
+    const verify = createTokenVerifier(
+      { keysUrl, rules: { clockTolerance: '5m' }, claims },
+      host.clock,
+      step,
+    );
+    const ownMachine = new AzureMetadata(config.metadata_endpoint, host.clock);
+    const tenants = Object.entries(config.tenants).map(([id, written]) => ({
+      ...written,
+      id,
+      resources: new AzureResources({
+        ...host,
+        endpoints: config,
+        tenant: id,
+        app: written.app_id ? written : undefined,
+      }),
+    }));
+    return {
+      async attest(payload, _challenge, signal) {
+        const { token } = await step('INVALID_ARGUMENT', 'the payload is malformed', () =>
+          msiPayload.parse(payload),
+        );
+        const { tid, sub, aud } = await verify(token);
+        const tenant = tenants.find(({ id }) => id === tid);
+        demand(tenant, `tenant ${tid} is not in tenants`);
+        demand(
+          [aud].flat().includes(tenant.resource_id),
+          'the audience of the token is not resource_id',
+        );
+        const values = await step('UNAVAILABLE', 'cannot ask the cloud', async () => {
+          const subscription =
+            tenant.subscription_id || (await ownMachine.compute(signal)).subscriptionId;
+          return findSelectors(tenant.resources, subscription, sub, signal);
+        });
+        demand(values, `principal ${sub} is not one virtual machine of the subscription`);
+        const agentId = await step('INTERNAL', 'cannot make the agent ID', () =>
+          config.template.agentId(host.trustDomain, {
+            PluginName: 'azure_msi',
+            TenantID: tid,
+            PrincipalID: sub,
+          }),
+        );
+        return cloudNode('azure_msi', agentId, values);
+      },
+    };
+  },
+});
+
+const claims = z.object({ tid: z.guid(), sub: z.guid(), aud: z.string().or(z.array(z.string())) });
+const step = createServerStep('azure_msi');
