@@ -1,8 +1,7 @@
-import { cloudNodeAttestors, type Absence } from '../../common/catalog/absence.ts';
+import type { Absence } from '../../common/catalog/absence.ts';
 
 /** What spire-agent 1.15 has built in and we do not. */
 export const absentPlugins: readonly Absence[] = [
-  cloudNodeAttestors,
   {
     type: 'WorkloadAttestor',
     names: ['windows'],
@@ -14,12 +13,5 @@ export const absentPlugins: readonly Absence[] = [
     names: ['slurm'],
     why: 'Sigil does not look up Slurm jobs',
     instead: 'use unix to select the user of a job, or an external plugin (plugin_cmd)',
-  },
-  {
-    type: 'SVIDStore',
-    names: ['aws_secretsmanager', 'gcp_secretmanager'],
-    why: 'Sigil has no client for the secret stores of clouds',
-    instead:
-      'use an external plugin (plugin_cmd), or a spire-agent for the entries with store_svid',
   },
 ];

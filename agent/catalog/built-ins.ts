@@ -8,6 +8,7 @@ import type { Secret } from '../../common/secret/secret.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import type { Metrics } from '../../common/telemetry/metrics.ts';
 import type { AgentKeys } from '../svid/agent-keys.ts';
+import type { SvidStore } from '../svidstore/svid-store.ts';
 import { absentPlugins } from './absent-plugins.ts';
 
 /** What the agent offers to its plugins; each takes what it declares. */
@@ -45,6 +46,7 @@ function builtInsOf(type: string): ReadonlyMap<string, BuiltIn<AgentPluginHost>>
 interface BuiltIns {
   readonly KeyManager: Readonly<Record<string, BuiltIn<AgentPluginHost, AgentKeys>>>;
   readonly NodeAttestor: Readonly<Record<string, BuiltIn<AgentPluginHost, NodeAttestor>>>;
+  readonly SVIDStore: Readonly<Record<string, BuiltIn<AgentPluginHost, SvidStore>>>;
   readonly WorkloadAttestor: Readonly<Record<string, BuiltIn<AgentPluginHost, WorkloadAttestor>>>;
 }
 
@@ -54,6 +56,12 @@ const builtIns: BuiltIns = {
     memory: async () => (await import('../plugins/KeyManager/memory/memory.ts')).memory,
   },
   NodeAttestor: {
+    aws_iid: async () => (await import('../plugins/NodeAttestor/aws_iid/aws-iid.ts')).awsIid,
+    azure_imds: async () =>
+      (await import('../plugins/NodeAttestor/azure_imds/azure-imds.ts')).azureImds,
+    azure_msi: async () =>
+      (await import('../plugins/NodeAttestor/azure_msi/azure-msi.ts')).azureMsi,
+    gcp_iit: async () => (await import('../plugins/NodeAttestor/gcp_iit/gcp-iit.ts')).gcpIit,
     join_token: async () =>
       (await import('../plugins/NodeAttestor/join_token/join-token.ts')).joinToken,
     k8s_psat: async () => (await import('../plugins/NodeAttestor/k8s_psat/k8s-psat.ts')).k8sPsat,
@@ -63,6 +71,14 @@ const builtIns: BuiltIns = {
     tpm_devid: async () =>
       (await import('../plugins/NodeAttestor/tpm_devid/tpm-devid.ts')).tpmDevId,
     x509pop: async () => (await import('../plugins/NodeAttestor/x509pop/x509pop.ts')).x509Pop,
+  },
+  SVIDStore: {
+    aws_secretsmanager: async () =>
+      (await import('../plugins/SVIDStore/aws_secretsmanager/aws-secrets-manager.ts'))
+        .awsSecretsManager,
+    gcp_secretmanager: async () =>
+      (await import('../plugins/SVIDStore/gcp_secretmanager/gcp-secret-manager.ts'))
+        .gcpSecretManager,
   },
   WorkloadAttestor: {
     docker: async () => (await import('../plugins/WorkloadAttestor/docker/docker.ts')).docker,

@@ -1,11 +1,10 @@
-import { cloudNodeAttestors, type Absence } from '../../common/catalog/absence.ts';
+import type { Absence } from '../../common/catalog/absence.ts';
 
 const otherPublishers =
   'use BundlePublisher "k8s_configmap", the federation bundle endpoint, or an external plugin (plugin_cmd)';
 
 /** What spire-server 1.15 has built in and we do not. */
 export const absentPlugins: readonly Absence[] = [
-  cloudNodeAttestors,
   {
     type: 'KeyManager',
     names: ['aws_kms', 'azure_key_vault', 'gcp_kms', 'hashicorp_vault'],

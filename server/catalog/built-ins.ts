@@ -28,6 +28,22 @@ const builtIns: ReadonlyMap<string, BuiltIn<never>> = new Map<string, BuiltIn<ne
   ],
   ['NodeAttestor join_token', joinTokenBuiltIn],
   [
+    'NodeAttestor aws_iid',
+    async () => (await import('../plugins/NodeAttestor/aws_iid/aws-iid.ts')).awsIid,
+  ],
+  [
+    'NodeAttestor azure_imds',
+    async () => (await import('../plugins/NodeAttestor/azure_imds/azure-imds.ts')).azureImds,
+  ],
+  [
+    'NodeAttestor azure_msi',
+    async () => (await import('../plugins/NodeAttestor/azure_msi/azure-msi.ts')).azureMsi,
+  ],
+  [
+    'NodeAttestor gcp_iit',
+    async () => (await import('../plugins/NodeAttestor/gcp_iit/gcp-iit.ts')).gcpIit,
+  ],
+  [
     'NodeAttestor k8s_psat',
     async () => (await import('../plugins/NodeAttestor/k8s_psat/k8s-psat.ts')).k8sPsat,
   ],

@@ -14,10 +14,7 @@ async function prepare(program: 'agent' | 'server', type: string, name: string):
 }
 
 for (const [program, type, names] of [
-  ['agent', 'NodeAttestor', 'aws_iid azure_imds azure_msi gcp_iit'],
   ['agent', 'WorkloadAttestor', 'slurm windows'],
-  ['agent', 'SVIDStore', 'aws_secretsmanager gcp_secretmanager'],
-  ['server', 'NodeAttestor', 'aws_iid azure_imds azure_msi gcp_iit'],
   ['server', 'KeyManager', 'aws_kms azure_key_vault gcp_kms hashicorp_vault'],
   ['server', 'UpstreamAuthority', 'aws_pca awssecret cert-manager ejbca gcp_cas'],
   ['server', 'BundlePublisher', 'aws_rolesanywhere_trustanchor aws_s3 azure_blob gcp_cloudstorage'],
@@ -36,5 +33,4 @@ for (const [program, type, names] of [
 test('a misspelt name is answered with the names that there are', async () => {
   await assert.rejects(prepare('agent', 'KeyManager', 'disc'), /use one of disk, memory/);
   await assert.rejects(prepare('server', 'DataStore', 'sqlite'), /use one of sql/);
-  await assert.rejects(prepare('agent', 'SVIDStore', 'mine'), /set plugin_cmd/);
 });
