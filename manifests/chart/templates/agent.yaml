@@ -80,12 +80,13 @@ spec:
           command: [sh, -c]
           args:
             - |
+              trap 'exit 0' TERM
               cd /run/sigil/kubelet
               while true; do
                 if [ -r /pki/kubelet.crt ] && [ "$(cat /pki/kubelet.crt)" != "$(cat kubelet.crt 2>/dev/null)" ]; then
                   cp /pki/kubelet.crt new && mv new kubelet.crt
                 fi
-                sleep 5
+                sleep 5 & wait
               done
           volumeMounts:
             - { name: kubelet-pki, mountPath: /pki, readOnly: true }
