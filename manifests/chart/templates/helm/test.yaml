@@ -1,19 +1,15 @@
-{{- /* `k8s check` runs in the real pods, whose mounts and rights it is about. The right to do that exists only during `helm test`. */}}
-{{- define "sigil.testRight" -}}
-name: sigil-test
-{{ include "sigil.namespaced" . }}
-annotations:
-  helm.sh/hook: test
-  helm.sh/hook-weight: '-1'
-  helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
-{{- end }}
+{{- /* `k8s check` runs in the real pods, whose mounts and rights it is about. The right to do that is bound only during `helm test`. */}}
 apiVersion: v1
 kind: ServiceAccount
-metadata: {{- include "sigil.testRight" . | nindent 2 }}
+metadata:
+  name: sigil-test
+  {{- include "sigil.namespaced" . | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
-metadata: {{- include "sigil.testRight" . | nindent 2 }}
+metadata:
+  name: sigil-test
+  {{- include "sigil.namespaced" . | nindent 2 }}
 rules:
   - { apiGroups: [apps], resources: [statefulsets, daemonsets], verbs: [get] }
   - { apiGroups: [''], resources: [pods], verbs: [get, list, watch] }
@@ -21,7 +17,14 @@ rules:
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
-metadata: {{- include "sigil.testRight" . | nindent 2 }}
+metadata:
+  # `helm test --logs` fails unless each hook has the name of a pod.
+  name: sigil-test-agent
+  {{- include "sigil.namespaced" . | nindent 2 }}
+  annotations:
+    helm.sh/hook: test
+    helm.sh/hook-weight: '-1'
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: sigil-test }
 subjects:
   - { kind: ServiceAccount, name: sigil-test, namespace: {{ quote .Release.Namespace }} }
