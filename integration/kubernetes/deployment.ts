@@ -51,10 +51,10 @@ export class Deployment {
    * A cluster of two nodes as kubeadm leaves it, with what the pages take for granted: a default storage class, and the
    * images that the manifests name.
    */
-  static async startLikeKubeadm(): Promise<Deployment> {
+  static async startLikeKubeadm(more: readonly Image[] = ['postgres']): Promise<Deployment> {
     const cluster = await startCluster(2, {
       like: 'kubeadm',
-      images: ['sigil', 'envoy', 'kubectl', 'postgres'],
+      images: ['sigil', 'envoy', 'kubectl', ...more],
       aliases: imagesOfManifests(),
     });
     const deployment = new Deployment(cluster);
@@ -70,7 +70,7 @@ export class Deployment {
         provisioner: 'kubernetes.io/no-provisioner',
         volumeBindingMode: 'WaitForFirstConsumer',
       });
-      for (const index of [0, 1]) await deployment.#makeVolume(index, 'standard');
+      for (const index of [0, 1, 2]) await deployment.#makeVolume(index, 'standard');
     } catch (error) {
       await cluster.stop();
       throw error;

@@ -17,6 +17,8 @@ export const hasPodsApi =
 export interface Cluster {
   readonly apiUrl: string;
   readonly caPath: string;
+  /** The administrator's; it works from this machine in tier 1. */
+  readonly kubeconfig: string;
   readonly folder: string;
   /** Runs kubectl as administrator and returns what it prints. */
   kubectl(...args: readonly string[]): Promise<string>;
@@ -54,7 +56,7 @@ const likeOf = ({ like }: { readonly like?: 'kubeadm' }) =>
   like === undefined ? [] : ['--like', like];
 
 /** What images.sh puts into the image of SPIRE. */
-const spireVersion = 'v1.15.3';
+export const spireVersion = 'v1.15.3';
 
 /** What `images.sh` makes beside the two that every node has. */
 export type Image = 'sigil' | 'envoy' | 'kubectl' | 'postgres' | 'spire';
@@ -124,6 +126,7 @@ export async function startCluster(tier: 1 | 2, options: ClusterOptions = {}): P
   return {
     apiUrl: String(environment.get('API_URL')),
     caPath: String(environment.get('CA')),
+    kubeconfig: String(environment.get('KUBECONFIG')),
     folder,
     kubectl: (...args) => kubectl(args),
     async apply(...objects) {

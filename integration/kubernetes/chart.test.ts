@@ -1,0 +1,287 @@
+// What the chart renders and refuses, with the real Helm and a real API server.
+import assert from 'node:assert/strict';
+import { execFile, spawnSync } from 'node:child_process';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, suite, test } from 'node:test';
+import { promisify } from 'node:util';
+import { parse } from 'yaml';
+import type { Finding } from '../../common/catalog/finding.ts';
+import { overlays, renderBase, renderDriver, renderOverlay } from '../../scripts/chart/folders.ts';
+import {
+  chartFolder,
+  helmPath,
+  manifestsFolder,
+  render,
+  type Rendered,
+} from '../../scripts/chart/render.ts';
+import {
+  loadAgentConfig,
+  loadServerConfig,
+  prepareAgentPlugins,
+  prepareServerPlugins,
+} from '../../testkit/load-config.ts';
+import { temporaryFolder } from '../../testkit/temporary-folder.ts';
+import { eventually } from '../local/harness/poll.ts';
+import { reasonToSkip, startCluster, type Cluster } from './cluster/cluster.ts';
+import { writeKubeConfig } from './kubeconfig.ts';
+
+/** The parts of objects that these tests read. */
+interface Manifest {
+  readonly kind: string;
+  readonly metadata: { readonly name: string; readonly annotations?: Record<string, string> };
+  readonly data: Record<string, string>;
+  readonly spec?: Partial<PodSpec> & { readonly template?: { readonly spec: PodSpec } };
+}
+interface PodSpec {
+  readonly [key: string]: unknown;
+  readonly containers: readonly { readonly image: string; readonly args?: string[] }[];
+}
+
+const read = (path: string) => readFileSync(join(import.meta.dirname, path), 'utf8');
+const everything = join(import.meta.dirname, 'helm/every-value.yaml');
+const plain = (objects: readonly Rendered[]) =>
+  objects.map(({ document }) => document.toJS() as Manifest);
+const byName = (objects: readonly Manifest[]) =>
+  Object.fromEntries(objects.map((one) => [`${one.kind}/${one.metadata.name}`, one]));
+const [agentsCluster = {}, serversCluster = {}] = [
+  ...read('../../docs/helm.md').matchAll(/^```yaml\n([^]*?)^```$/gm),
+].map(([, text = '']) => parse(text) as object);
+
+suite('the chart', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
+  let cluster: Cluster;
+  before(async () => {
+    cluster = await startCluster(1);
+  });
+  after(() => cluster.stop());
+
+  const helm = (...args: readonly string[]) =>
+    promisify(execFile)(helmPath(), ['--kubeconfig', cluster.kubeconfig, '-n', 'sigil', ...args]);
+  const upgrade = (...args: readonly string[]) =>
+    helm('upgrade', '--install', 'sigil', chartFolder, '--create-namespace', ...args);
+
+  const folders = {
+    base: renderBase,
+    'csi-driver': renderDriver,
+    ...Object.fromEntries(overlays.map((name) => [`overlays/${name}`, () => renderOverlay(name)])),
+  };
+  for (const [folder, renderFolder] of Object.entries(folders)) {
+    test(`Helm and kustomize render the same objects for ${folder}`, async () => {
+      const objects = (await cluster.kubectl('kustomize', join(manifestsFolder, folder)))
+        .replaceAll(/(sigil-(?:settings|server|agent))-[2456789bcdfghkmt]{10}$/gm, '$1')
+        .replaceAll(/^ +(REGISTRY:|# Generated from) .*\n/gm, '')
+        .split(/^---\n/m)
+        .map((text) => parse(text) as Manifest);
+      assert.deepEqual(byName(objects), byName(plain(renderFolder())));
+    });
+  }
+
+  test('it has the version of the package', () => {
+    const { version } = JSON.parse(read('../../package.json')) as { version: string };
+    const chart: unknown = parse(read('../../manifests/chart/Chart.yaml'));
+    assert.partialDeepStrictEqual(chart, { version, appVersion: version });
+  });
+
+  test('it renders the same each time, and has no hook but its test', () => {
+    const objects = plain(render({}, '-f', everything));
+    assert.deepEqual(plain(render({}, '-f', everything)), objects);
+    const hooks = objects.flatMap(({ metadata }) => metadata.annotations?.['helm.sh/hook'] ?? []);
+    assert.deepEqual([...new Set(hooks)], ['test']);
+  });
+
+  const paris = 'clusters.paris.kubeconfigSecret=paris';
+  for (const [value, reason] of Object.entries({
+    'trustdomain=a.test': /'trustdomain' not allowed/,
+    'agent.resources.limit.cpu=1': /\/agent\/resources.*'limit' not allowed/,
+    'trustDomain=spiffe://a.test': /\/trustDomain.*does not match/,
+    'server.image.digest=abc': /\/server\/image\/digest.*does not match/,
+    'ha.enabled=true': /ha.enabled: needs postgres.secret/,
+    'server.enabled=false': /agent.serverAddress: is required/,
+    'metrics.podMonitor.enabled=true': /needs metrics.enabled/,
+    'clusters.main.kubeconfigSecret=main': /must differ from clusterName/,
+    [paris]: /needs networkPolicy.agentsFrom/,
+    [`${paris},networkPolicy.enabled=false`]: /needs .ClusterName in/,
+  })) {
+    test(`${value} is refused with the reason`, () => {
+      assert.throws(() => render({}, '--set', value), reason);
+    });
+  }
+
+  test('registry and pull secrets reach every pod, and on OpenShift no pod names its user', () => {
+    const pods = plain(render({}, '-f', everything)).flatMap(({ kind, spec }) =>
+      kind === 'Pod' ? (spec as PodSpec) : (spec?.template?.spec ?? []),
+    );
+    assert.ok(pods.length >= 6);
+    for (const pod of pods) {
+      assert.deepEqual(pod['imagePullSecrets'], [{ name: 'pull' }]);
+      assert.doesNotMatch(JSON.stringify(pod['securityContext']), /"(runAsUser|fsGroup)"/);
+      for (const { image } of pod.containers) {
+        assert.match(image, /^registry\.example\.org\/(team\/sigil-|mirror\/(?!sigil-))/);
+      }
+    }
+  });
+
+  test('placement, resources and digest reach the pod of their component', () => {
+    const placement = {
+      priorityClassName: 'high',
+      nodeSelector: { pool: 'a' },
+      tolerations: [{ key: 'a', operator: 'Exists' }],
+      affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [] } },
+    };
+    const container = { resources: { limits: { cpu: 3 } }, securityContext: { runAsGroup: 7 } };
+    const digest = `sha256:${'a'.repeat(64)}`;
+    for (const [component, name] of Object.entries({
+      server: 'StatefulSet/sigil-server',
+      agent: 'DaemonSet/sigil-agent',
+      csiDriver: 'DaemonSet/spiffe-csi-driver',
+    })) {
+      const values = { [component]: { ...placement, ...container, image: { digest } } };
+      const pod = byName(plain(render(values)))[name]?.spec?.template?.spec;
+      assert.partialDeepStrictEqual(pod, { ...placement, containers: [container] });
+      assert.ok(pod?.containers[0]?.image.endsWith(`@${digest}`));
+    }
+  });
+
+  test('only agents of a Kubernetes before 1.33 get nodes/proxy', () => {
+    const hasIt = (version: string) =>
+      JSON.stringify(plain(render({}, '--kube-version', version))).includes('nodes/proxy');
+    assert.deepEqual(['1.32.9', '1.33.0-gke.1'].map(hasIt), [true, false]);
+  });
+
+  /** Writes the configurations into a folder that stands for the mounted secrets too. */
+  function configsOf(rendered: readonly Rendered[]) {
+    const objects = byName(plain(rendered));
+    const folder = temporaryFolder();
+    for (const key of ['k1', 'k2']) writeFileSync(join(folder, key), key.repeat(16));
+    const env = {
+      ...objects['ConfigMap/sigil-settings']?.data,
+      DATABASE: 'host=db dbname=a user=a',
+    };
+    return (program: string) => {
+      const text = objects[`ConfigMap/sigil-${program}`]?.data[`${program}.conf`] ?? '';
+      const path = join(folder, `${program}.conf`);
+      writeFileSync(path, text.replaceAll(/\/run\/sigil\/(pepper|clusters\/paris)/g, folder));
+      return { path, env, expandEnv: true };
+    };
+  }
+
+  test('both programs accept the configuration that every value together makes', async () => {
+    const configOf = configsOf(render(serversCluster, '-f', everything));
+    await prepareAgentPlugins(loadAgentConfig(configOf('agent')).plugins);
+    const server = loadServerConfig(configOf('server'));
+    await prepareServerPlugins(server.plugins);
+    assert.deepEqual(
+      server.registration.map(({ name, className, resources }) => [
+        name,
+        className,
+        resources.length,
+      ]),
+      [
+        ['main', 'bank', 3],
+        ['paris', 'bank', 0],
+      ],
+    );
+  });
+
+  test('the API server accepts every value together in another namespace, and the Job may bind the named digest alone', async () => {
+    const objects = plain(render(serversCluster, '-f', everything, '-n', 'identity'));
+    assert.doesNotMatch(JSON.stringify(objects), /namespace\W+sigil\b|sigil:sigil-|\.sigil\.svc/);
+    const path = join(temporaryFolder(), 'objects.json');
+    const items = objects.filter(
+      ({ kind }) => !['PodMonitor', 'CustomResourceDefinition'].includes(kind),
+    );
+    writeFileSync(path, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+    await cluster.kubectl('apply', '--validate=strict', '-f', path);
+    await cluster.apply({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { namespace: 'identity', name: 'sigil-server-0' },
+      spec: {
+        serviceAccountName: 'sigil-test',
+        containers: [{ name: 'sigil-server', image: 'localhost/none:1' }],
+      },
+    });
+    const args =
+      byName(objects)['Job/sigil-profile']?.spec?.template?.spec.containers[0]?.args ?? [];
+    const exec = (...more: readonly string[]) =>
+      cluster.kubectl('--as=system:serviceaccount:identity:sigil-profile', ...args, ...more);
+    await eventually('the policy is in force', async () => {
+      await assert.rejects(exec('-bindDigest=other'), /only to the digests of hardened/);
+      return true;
+    });
+    // It passes, and there is no kubelet that could run it.
+    await assert.rejects(exec(), /not have a host assigned/);
+    await cluster.kubectl('delete', '--wait=false', '-f', path);
+  });
+
+  test('a cluster of agents gives the server of another one all rights that it needs', async () => {
+    const values = join(temporaryFolder(), 'values.json');
+    writeFileSync(values, JSON.stringify(agentsCluster));
+    await upgrade('-f', values);
+    const { path, env } = configsOf(render(serversCluster))('server');
+    await writeKubeConfig(cluster, join(path, '../kubeconfig'), {
+      namespace: 'sigil',
+      name: 'sigil-server',
+    });
+    const main = join(import.meta.dirname, '../../server/main.ts');
+    const words = [main, 'k8s', 'check', '-config', path, '-expandEnv', '-output', 'json'];
+    // It fails for its own cluster, which is not here.
+    const { stdout } = spawnSync(process.execPath, words, { env, encoding: 'utf8' });
+    const { findings } = JSON.parse(stdout) as { findings: readonly Finding[] };
+    const there = findings.filter((finding) => JSON.stringify(finding).includes('paris'));
+    assert.ok(
+      there.some(({ what }) => what === 'watch pods'),
+      stdout,
+    );
+    assert.deepEqual(
+      there.filter(({ outcome }) => outcome !== 'ok'),
+      [],
+    );
+    await helm('uninstall', 'sigil');
+    await cluster.kubectl('-n', 'sigil', 'delete', 'configmap', 'sigil-identity');
+  });
+
+  test('an installation by kustomize is taken over only under its own names', async () => {
+    await cluster.kubectl('apply', '-k', join(manifestsFolder, 'base'));
+    const over = ['--take-ownership', '--force-conflicts'];
+    await assert.rejects(
+      upgrade(...over, '--set=trustDomain=a.test'),
+      /trustDomain: cannot change/,
+    );
+    await upgrade(...over);
+  });
+
+  for (const [value, reason] of Object.entries({
+    'trustDomain=a.test':
+      /trustDomain: cannot change from "example.org" to "a.test", because the CA/,
+    'clusterName=other': /clusterName: cannot change from "main" to "other", because the IDs/,
+    'ha.enabled=true,postgres.secret=a': /cannot change in place. First: kubectl/,
+    'server.persistence.enabled=false': /cannot change in place. First: kubectl/,
+  })) {
+    test(`an upgrade to ${value} is refused with the reason`, () =>
+      assert.rejects(upgrade('--set', value), reason));
+  }
+
+  test('the API server refuses another trust domain that was rendered without it', async () => {
+    const identity = byName(plain(render({ trustDomain: 'a.test' })))['ConfigMap/sigil-identity'];
+    await assert.rejects(cluster.apply(identity ?? {}), /field is immutable/);
+  });
+
+  test('definitions are upgraded, and survive an uninstall with their resources and the guard of the names', async () => {
+    const next = temporaryFolder();
+    cpSync(chartFolder, next, { recursive: true });
+    const path = join(next, 'files/crds/clusterspiffeids.yaml');
+    writeFileSync(path, readFileSync(path, 'utf8').replace('name: Age', 'name: Newer'));
+    await cluster.apply({
+      apiVersion: 'spire.spiffe.io/v1alpha1',
+      kind: 'ClusterSPIFFEID',
+      metadata: { name: 'mine' },
+      spec: { spiffeIDTemplate: 'spiffe://example.org/mine' },
+    });
+    await helm('upgrade', 'sigil', next);
+    await helm('uninstall', 'sigil');
+    assert.match(await cluster.kubectl('get', 'clusterspiffeids'), /NEWER\nmine /);
+    await assert.rejects(upgrade('--set=clusterName=other'), /clusterName: cannot change/);
+    await upgrade();
+  });
+});

@@ -1,0 +1,222 @@
+// docs/helm.md and docs/migrating-from-spire-charts.md followed with the real Helm, on two nodes as kubeadm leaves them.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { after, before, suite, test } from 'node:test';
+import { helmPath } from '../../scripts/chart/render.ts';
+import { readPage } from '../local/harness/page.ts';
+import { eventually, when } from '../local/harness/poll.ts';
+import { whyNoPrevious } from '../spire/previous-release.ts';
+import { reasonToSkip, spireVersion } from './cluster/cluster.ts';
+import { assertUnbroken, Deployment } from './deployment.ts';
+import { writePreviousInstallation } from './helm/previous-installation.ts';
+
+const page = readPage('docs/helm.md');
+const idOf = (account: string) => `spiffe://example.org/ns/sigil-example/sa/${account}`;
+const introduced = { server: idOf('orders'), caller: idOf('web') };
+const skip = reasonToSkip({ like: 'kubeadm', spire: true });
+
+suite('The chart on a cluster as kubeadm leaves it', { skip, timeout: 1_800_000 }, () => {
+  let sigil: Deployment;
+  let notes = '';
+  before(async () => {
+    sigil = await Deployment.startLikeKubeadm([]);
+  });
+  after(() => sigil.stop());
+
+  const follow = (commands: string) =>
+    sigil.follow(`PATH='${dirname(helmPath())}':$PATH\n${commands}`);
+  const list = async (command: string): Promise<string[]> =>
+    (await follow(command)).match(/\S+/g) ?? [];
+  /** The block of commands in the notes that has this text. */
+  const noted = (text: string) =>
+    notes.match(/(^ {2}\S.*\n)+/gm)?.find((block) => block.includes(text)) ?? assert.fail(notes);
+  const podsOf = (namespace: string, selector: string) =>
+    list(`kubectl -n ${namespace} get pods -l '${selector}' -o jsonpath={.items[*].metadata.uid}`);
+
+  /** Waits until an application's Envoy has its secrets from the agent of Sigil that its node has now. */
+  async function untilServed(app: string): Promise<void> {
+    const node = await sigil.podOf('sigil-example', `app=${app}`, '.spec.nodeName');
+    const agent = `kubectl -n sigil get pod -o name -l app.kubernetes.io/name=sigil-agent --field-selector spec.nodeName=${node}`;
+    await eventually(`the agent of ${node} serves ${app}`, async () => {
+      const { streams } = JSON.parse(
+        await follow(`kubectl -n sigil exec $(${agent}) -- sigil-agent sds list -output json`),
+      ) as { streams: { node_id: string; names: { standing: string }[] }[] };
+      const names = streams.flatMap((stream) => (stream.node_id === app ? stream.names : []));
+      assert.ok(names.length >= 2, JSON.stringify(streams));
+      assert.deepEqual([...new Set(names.map(({ standing }) => standing))], ['served']);
+      return true;
+    });
+  }
+
+  /** Returns a line on the requests, of which none failed. The applications stay the same pods. */
+  async function underTraffic(work: () => Promise<void>): Promise<string> {
+    assert.deepEqual(await sigil.ask(120_000), introduced);
+    const applications = await podsOf('sigil-example', 'app');
+    const load = await sigil.startLoad();
+    let report;
+    try {
+      await work();
+    } finally {
+      report = await load.stop();
+    }
+    assertUnbroken(report);
+    assert.deepEqual(await podsOf('sigil-example', 'app'), applications);
+    return `${report.requests} requests`;
+  }
+
+  /** Runs a command that has to replace the server and both agents. */
+  async function replaceAll(command: string): Promise<void> {
+    const ours = () => podsOf('sigil', 'app.kubernetes.io/name in (sigil-server,sigil-agent)');
+    const old = await ours();
+    await follow(command);
+    assert.equal((await ours()).filter((uid) => !old.includes(uid)).length, 3);
+    for (const app of ['web', 'orders']) await untilServed(app);
+    assert.deepEqual(await sigil.ask(), introduced);
+  }
+
+  test('it installs without any value, and the commands that it prints show mTLS', async () => {
+    notes = await follow(page.commandsOf('Install')[1] ?? '');
+    const answer = (await follow(noted('manifests/example'))).trim().split('\n').at(-1) ?? '';
+    assert.deepEqual(JSON.parse(answer), introduced);
+  });
+
+  test('helm test fails with the right that is missing, and keeps no right of its own', async () => {
+    const role = await follow('kubectl get clusterrole sigil-server -o jsonpath={.rules}');
+    const grant = (rules: string) =>
+      follow(`kubectl patch clusterrole sigil-server -p '{"rules":${rules}}'`);
+    await grant('[]');
+    try {
+      await assert.rejects(follow(noted('helm test')), { stdout: /missing +create tokenreviews/ });
+    } finally {
+      await grant(role);
+    }
+    assert.doesNotMatch(await follow('kubectl -n sigil get rolebindings'), /sigil-test/);
+  });
+
+  test('helm test runs the checks of server and agent', async () => {
+    const said = await follow(noted('helm test'));
+    assert.match(said, /ok +create tokenreviews/);
+    assert.match(said, /ok +.*the pods of the kubelet/);
+  });
+
+  test('an upgrade and its rollback replace server and agents, keep the CA, and lose no request', async (t) => {
+    const bundle = await sigil.server('bundle', 'show');
+    const report = await underTraffic(async () => {
+      const values = '--set image.registry=localhost,image.tag=test,metrics.enabled=true';
+      await replaceAll(`helm upgrade sigil manifests/chart -n sigil ${values} --wait`);
+      for (const program of ['server', 'agent']) {
+        const label = `app.kubernetes.io/name=sigil-${program}`;
+        const address = await sigil.podOf('sigil', label, '.status.podIP');
+        const metrics = await sigil.onNode('curl', '-sSf', `http://${address}:9988/metrics`);
+        assert.ok(metrics.includes(`spire_${program}_`));
+      }
+      await replaceAll('helm rollback sigil -n sigil --wait');
+    });
+    t.diagnostic(report);
+    assert.equal(await sigil.server('bundle', 'show'), bundle);
+  });
+
+  test('an uninstall leaves what the page names, and nothing else', async () => {
+    const [find = '', uninstall = ''] = page.commandsOf('Uninstall').join('').split('\n');
+    assert.match(await follow(find), /^sigil-example\/web-/m);
+    await follow('kubectl -n sigil-example delete deployments --all --cascade=foreground');
+    assert.equal(await follow(find), '');
+    await follow(uninstall);
+    const named = page
+      .tableOf('Uninstall')
+      .flatMap(([, names = '']) => names.match(/`.+?`/g) ?? []);
+    const namesOf = (scope: string) =>
+      list(`kubectl -n sigil get -o jsonpath={.items[*].metadata.name} \
+        $(kubectl api-resources --verbs=delete ${scope} -o name | grep -Ev '^(events|namespaces|persistentvolumes$)' | paste -sd,)`);
+    await eventually('the rest is gone', async () => {
+      const inside = await namesOf('--namespaced');
+      const outside = await namesOf('--namespaced=false');
+      const left = [
+        ...inside.filter((name) => !['default', 'kube-root-ca.crt'].includes(name)),
+        // Kubernetes makes an APIService for the CRDs.
+        ...outside.filter((name) => /sigil|spiffe/.test(name) && !name.startsWith('v1alpha1.')),
+      ];
+      assert.deepEqual(left.map((name) => `\`${name}\``).sort(), named.sort());
+      return true;
+    });
+  });
+
+  /** No release, no data and no application; a driver that is not the chart's. */
+  const startAnew = () =>
+    follow(`kubectl -n sigil-example delete deployments --all --cascade=foreground
+      helm uninstall sigil -n sigil --ignore-not-found --cascade foreground --wait
+      kubectl -n sigil delete --ignore-not-found pvc/data-sigil-server-0 configmap/sigil-identity
+      kubectl apply -k manifests/csi-driver`);
+
+  test(
+    'it takes over the manifests and programs of the previous release, and loses no request',
+    { skip: whyNoPrevious() ?? false },
+    async (t) => {
+      await startAnew();
+      const folder = join(sigil.cluster.folder, 'previous');
+      writePreviousInstallation(folder);
+      await follow(
+        `kubectl -n sigil apply -f manifests/base/quota.yaml; kubectl apply -k '${folder}'`,
+      );
+      await sigil.rolledOut('sigil', 'statefulset/sigil-server');
+      await follow('bash manifests/example/register.sh');
+      await sigil.apply('helm');
+      const bundle = await sigil.server('bundle', 'show');
+      t.diagnostic(
+        await underTraffic(() => replaceAll(page.commandsOf('From kustomize').join(''))),
+      );
+      assert.equal(await sigil.server('bundle', 'show'), bundle);
+    },
+  );
+
+  /** SPIRE, the entries that SPIRE's controller would make, and the example. */
+  async function startSpire(): Promise<void> {
+    const setup = join(import.meta.dirname, '../../scripts/setup-spire.sh');
+    const folder = execFileSync('bash', [setup, spireVersion], { encoding: 'utf8' }).trim();
+    const objects = readFileSync(join(import.meta.dirname, 'helm/spire.yaml'), 'utf8');
+    await sigil.cluster.apply(objects.replaceAll('SPIRE_FOLDER', folder));
+    await sigil.rolledOut('spire', 'statefulset/spire-server');
+    const create = 'kubectl -n spire exec spire-server-0 -- /spire/spire-server entry create';
+    const nodes = 'spiffe://example.org/nodes';
+    await follow(`${create} -node -spiffeID ${nodes} -selector k8s_psat:cluster:example-cluster
+      ${create} -parentID ${nodes} -spiffeID ${idOf('web')} -selector k8s:sa:web
+      ${create} -parentID ${nodes} -spiffeID ${idOf('orders')} -selector k8s:sa:orders
+      ${create} -parentID ${nodes} -spiffeID spiffe://example.org/sigil-server -selector k8s:sa:sigil-server -downstream`);
+    await sigil.apply('helm');
+  }
+
+  test('a cluster moves from a real SPIRE node by node, and no request between the nodes fails', async (t) => {
+    await startAnew();
+    await startSpire();
+    const [makeRoom = '', install = '', move = '', standAlone = ''] = readPage(
+      'docs/migrating-from-spire-charts.md',
+    )
+      .commandsOf('Move a running cluster')
+      .map((commands) => `VALUES=integration/kubernetes/helm/moved-values.yaml\n${commands}`);
+    const report = await underTraffic(async () => {
+      await follow(makeRoom);
+      await follow(install);
+      for (const [node, app] of Object.entries({ n2: 'web', n1: 'orders' })) {
+        await follow(`NODE=${node}\n${move}`);
+        await untilServed(app);
+        assert.deepEqual(await sigil.ask(), introduced);
+      }
+      await follow(`kubectl -n spire delete statefulsets,daemonsets --all --cascade=foreground
+        kubectl delete -k manifests/csi-driver --cascade=foreground`);
+      await replaceAll(standAlone);
+    });
+    t.diagnostic(report);
+    await sigil.agent('healthcheck', '-socketPath', '/run/spire/agent-sockets/api.sock');
+  });
+
+  test("after the move the next CA is a root of Sigil's own, and a new pod gets socket and identity", async () => {
+    const roots = async () => (await sigil.server('bundle', 'show')).match(/BEGIN/g)?.length;
+    assert.equal(await roots(), 1);
+    await sigil.server('localauthority', 'x509', 'prepare');
+    await eventually('the bundle has both roots', async () => when((await roots()) === 2));
+    await sigil.kubectl('-n', 'sigil-example', 'delete', 'pod', '-l', 'app=web');
+    assert.deepEqual(await sigil.ask(120_000), introduced);
+  });
+});

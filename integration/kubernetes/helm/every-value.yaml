@@ -1,0 +1,45 @@
+# Takes each branch of the templates that the defaults leave out.
+logLevel: WARN
+commonLabels: { team: identity }
+kubeletDir: /data/kubelet
+openshift: true
+namespace: { create: true }
+image:
+  registry: registry.example.org/team
+  mirror: registry.example.org/mirror
+  pullSecrets: [pull]
+server:
+  <<: &extras
+    podLabels: { tier: '1' }
+    podAnnotations: { owner: identity }
+    extraEnv: [{ name: TZ, value: UTC }]
+    extraVolumes: [{ name: ca, secret: { secretName: ca } }]
+    extraVolumeMounts: [{ name: ca, mountPath: /ca }]
+  persistence: { size: 5Gi, storageClass: fast }
+  service: { annotations: { internal: 'true' } }
+  serviceAccountAnnotations: { role: sigil }
+  upstreamSpire: { address: spire-server.spire.svc }
+  extraConfig: |
+    ca_ttl = "48h"
+    ca_subject { organization = ["Bank"] }
+  extraPlugins: CredentialComposer "uniqueid" { plugin_data {} }
+agent:
+  <<: *extras
+  maxUnavailable: 1
+  socketAliases: [socket]
+  extraConfig: rebootstrap_mode = "auto"
+  extraAttestorConfig: disable_container_selectors = true
+  extraPlugins: WorkloadAttestor "unix" { plugin_data {} }
+registration:
+  settings: { class_name: bank, watch_classless: true, ignore_namespaces: ['^a\.b$'] }
+postgres: { secret: database }
+ha: { enabled: true, replicas: 3 }
+hardened:
+  enabled: true
+  pepperKeys: [k1, k2]
+  bindDigests: ['manifest:sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa']
+networkPolicy:
+  serverIngress: [{ ports: [{ port: 8443 }] }]
+metrics:
+  enabled: true
+  podMonitor: { enabled: true, labels: { release: prometheus } }

@@ -1,0 +1,2 @@
+clusterName: example-cluster
+agent: { socketAliases: [socket, spire-agent.sock, api.sock] }
