@@ -35,6 +35,8 @@ interface RegistrarParts {
   readonly clock: Clock;
   readonly metrics?: Metrics;
   readonly findFetch?: FindFetch;
+  /** Called before the registrar runs. */
+  readonly prepare?: (registrar: ClusterRegistrar, signal: AbortSignal) => void;
 }
 
 /** The settings that the keys of one `cluster` block make. Throws for a bad one. */
@@ -93,6 +95,7 @@ export async function runRegistrar({
   clock,
   metrics = noMetrics,
   findFetch = () => undefined,
+  prepare,
 }: RegistrarParts) {
   const ending = new AbortController();
   const index = new EntryIndex(settings.trustDomain);
@@ -127,6 +130,7 @@ export async function runRegistrar({
     log: silentLogger,
     metrics: createRegistrarMetrics(metrics),
   });
+  prepare?.(registrar, ending.signal);
   const running = registrar.run(ending.signal);
   return {
     registrar,

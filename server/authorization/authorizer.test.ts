@@ -141,7 +141,7 @@ function expectedCallers(path: string): readonly Caller[] {
 
 test('the table knows every method that is served, and no other', () => {
   assert.deepEqual([...allowedCallers.keys()].sort(), [...methods].sort());
-  assert.equal(methods.length, 88);
+  assert.equal(methods.length, 93);
 });
 
 for (const path of methods) {

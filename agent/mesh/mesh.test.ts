@@ -1,0 +1,122 @@
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { silentLogger as log } from '../../common/log/logger.ts';
+import type { ConnectionTotal } from '../../common/mesh/connection-total.ts';
+import type { Row } from '../../common/mesh/table.ts';
+import type { TableChange } from '../../common/rpc/services/server-mesh.ts';
+import { FakeClock } from '../../testkit/fake-clock.ts';
+import { rowOf } from '../../testkit/mesh.ts';
+import { ConnectionCounts } from './connection-counts.ts';
+import { sidecarPod } from './sidecar-pod.ts';
+import { TableMirror } from './table-mirror.ts';
+
+const [a, b] = [rowOf('10.96.0.1', 80, ['a']), rowOf('10.96.0.2', 80, ['b'])];
+
+function run(t: TestContext, loop: { run(signal: AbortSignal): Promise<void> }): void {
+  const ending = new AbortController();
+  loop.run(ending.signal).catch((error: unknown) => assert.equal(error, ending.signal.reason));
+  t.after(() => ending.abort());
+}
+
+test('the mirror takes only whole changes, and keeps its table through an hour without the server', async (t) => {
+  const clock = new FakeClock();
+  let isAway = false;
+  let open!: {
+    held: string;
+    send(rows: Row[], version: string, all?: boolean): void;
+    fail(): void;
+  };
+  const mirror = new TableMirror({
+    clock,
+    log,
+    watch: (held, onChange) =>
+      new Promise((_, reject) => {
+        open = {
+          held,
+          send: (rows, version, all = false) =>
+            onChange({ rows, version, replaces_all: all } as TableChange),
+          fail: () => reject(new Error('away')),
+        };
+        if (isAway) open.fail();
+      }),
+  });
+  const { table } = mirror;
+  run(t, mirror);
+  mirror.connected();
+  await clock.advance(0);
+  open.send([a], '', true);
+  assert.deepEqual([table.version, table.size], ['', 0]);
+  open.send([b], 'v1');
+  open.send([], '', true);
+  isAway = true;
+  open.fail();
+  await clock.advance(3_600_000);
+  isAway = false;
+  await clock.advance(4_000);
+  open.send([], 'v1');
+  assert.deepEqual([open.held, ...table.keys()], [table.version, a.key, b.key]);
+  open.send([b], 'v2', true);
+  assert.deepEqual([...table.keys()], [b.key]);
+});
+
+function counting(t: TestContext) {
+  const clock = new FakeClock();
+  const server = { run: 'first', got: [] as ConnectionTotal[] };
+  const report = async (totals: readonly ConnectionTotal[]) => {
+    if (server.run === '') throw new Error('away');
+    server.got.push(...totals);
+    return server.run;
+  };
+  const counts = new ConnectionCounts({ clock, log, report });
+  run(t, counts);
+  return {
+    server,
+    counts,
+    see: (pod: string, port = 80) =>
+      counts.add({
+        pod,
+        port,
+        outcome: 'plain',
+        address: '',
+        own_id: '',
+        peer_id: '',
+        detail: '',
+        count: 1,
+        last_seen_ms: 0,
+      }),
+    reported: async () => {
+      await clock.advance(11_000);
+      return server.got.splice(0).map(({ pod, count }) => `${pod} ${count}`);
+    },
+  };
+}
+
+test('totals are reported when they change, after an outage, and all again to another server', async (t) => {
+  const { server, counts, see, reported } = counting(t);
+  for (const pod of ['a', 'a', 'b']) see(pod);
+  assert.deepEqual([await reported(), await reported()], [['a 2', 'b 1'], []]);
+  server.run = '';
+  see('b');
+  await reported();
+  server.run = 'first';
+  assert.deepEqual(await reported(), ['b 2']);
+  server.run = 'second';
+  counts.connected();
+  assert.deepEqual(await reported(), ['a 2', 'b 2']);
+});
+
+test('a pod that is scanned does not push out what other pods saw', async (t) => {
+  const { see, reported } = counting(t);
+  see('quiet');
+  for (let port = 1; port < 65_536; port++) see('scanned', port);
+  const all = await reported();
+  assert.deepEqual([all[0], all.length], ['quiet 1', 257]);
+});
+
+test("only the container sigil-proxy, by the word of the k8s attestor, is a pod's sidecar", () => {
+  const of = (type: string, container: string) =>
+    ['ns:shop', 'pod-name:web', `container-name:${container}`].map((value) => ({ type, value }));
+  assert.equal(sidecarPod(of('k8s', 'sigil-proxy')), 'shop/web');
+  for (const selectors of [of('k8s', 'envoy'), of('docker', 'sigil-proxy'), []])
+    assert.throws(() => sidecarPod(selectors), /only injected sidecars/);
+});

@@ -1,0 +1,43 @@
+// An application that knows nothing of the mesh: HTTP on 8080 and 9090, an echo on 7000, a greeting on 3306, gRPC health on 9000.
+// For /call it asks the Service orders on a kept connection and on a new one, for /call/new on a new one.
+import { once } from 'node:events';
+import { Agent, createServer as createHttpServer, get } from 'node:http';
+import { createServer as createHttp2Server } from 'node:http2';
+import { createServer } from 'node:net';
+
+const ignore = () => undefined;
+const [kept, fresh] = [new Agent({ keepAlive: true, scheduling: 'fifo' }), new Agent()];
+let isLeaving = false;
+
+createServer((socket) => socket.on('error', ignore).pipe(socket)).listen(7000);
+createServer((socket) => socket.on('error', ignore).write('greeting\n')).listen(3306);
+createHttp2Server((_, response) => {
+  response.setHeader('content-type', 'application/grpc');
+  response.addTrailers({ 'grpc-status': '0' });
+  response.end(Buffer.of(0, 0, 0, 0, 2, 8, 1));
+}).listen(9000);
+for (const port of [9090, 8080]) {
+  createHttpServer({ keepAliveTimeout: 0 }, ({ url = '' }, response) => {
+    if (isLeaving) response.setHeader('connection', 'close');
+    if (url === '/moved') response.writeHead(302, { location: '/login' });
+    const agents = { '/call': [kept, fresh], '/call/new': [fresh] }[url] ?? [];
+    Promise.all(
+      agents.map((agent) =>
+        once(
+          get('http://orders:8080', { agent }, (answer) => answer.resume()),
+          'response',
+        ),
+      ),
+    ).then(
+      () => response.end(`answer to ${url}\n`),
+      (error: unknown) => response.writeHead(502).end(String(error)),
+    );
+  }).listen(port);
+}
+console.log('listening');
+
+// As any server that loses no request in a rolling update: it serves until kube-proxy has seen it go.
+process.on('SIGTERM', () => {
+  isLeaving = true;
+  setTimeout(() => process.exit(), 10_000);
+});

@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { eventually, when } from '../local/harness/poll.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'sigil-cni-'));
+const [bin, conf, started] = [join(folder, 'bin'), join(folder, 'net.d'), join(folder, 'started')];
+const list = join(conf, '10-main.conflist');
+const original = { cniVersion: '1.0.0', name: 'main', plugins: [{ type: 'bridge', mtu: 1400 }] };
+const prevResult = { cniVersion: '1.0.0', ips: [{ address: '10.0.0.2/24' }] };
+for (const path of [bin, conf]) mkdirSync(path);
+writeFileSync(list, JSON.stringify(original));
+
+const installer = spawn(new URL('../../agent/mesh/node/sigil-cni-install', import.meta.url).pathname, [bin, conf, started]);
+const pod = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec cat']);
+const netns = `/proc/${String(pod.pid)}/ns/net`;
+const stored = () => JSON.parse(readFileSync(list, 'utf8')) as typeof original;
+const chained = () => eventually('the plugin is chained', () => when(stored().plugins.map(({ type }) => type).join() === 'bridge,sigil-cni'));
+const rules = () => spawnSync('nsenter', [`--net=${netns}`, 'nft', 'list', 'ruleset'], { encoding: 'utf8' }).stdout;
+
+/** As a runtime calls it, on a node that has no tool at all. */
+function add(annotations: object) {
+  const input = JSON.stringify({ cniVersion: '1.0.0', prevResult, runtimeConfig: { 'io.kubernetes.cri.pod-annotations': annotations } });
+  const env = { PATH: '/nowhere', CNI_COMMAND: 'ADD', CNI_NETNS: netns };
+  const { status, stdout } = spawnSync(join(bin, 'sigil-cni'), { input, env, encoding: 'utf8' });
+  return { status, answer: JSON.parse(stdout) as { details?: string } };
+}
+
+before(async () => {
+  await once(pod.stdout, 'data');
+  await eventually('the installer has started', () => when(existsSync(started)));
+});
+after(() => {
+  for (const child of [installer, pod]) child.kill('SIGKILL');
+  rmSync(folder, { recursive: true });
+});
+
+test("the plugin is not chained until the runtime's own plugin is in the same folder", async () => {
+  assert.deepEqual(stored(), original);
+  writeFileSync(join(bin, 'bridge'), '', { mode: 0o755 });
+  await chained();
+});
+
+test('it is chained again when the owner of the list writes it anew', async () => {
+  writeFileSync(list, JSON.stringify(original));
+  await chained();
+});
+
+test('a pod without the annotation is passed on untouched', () => {
+  assert.deepEqual(add({ other: 'x' }), { status: 0, answer: prevResult });
+  assert.equal(rules(), '');
+});
+
+test('an annotation is a list and never a command: anything else stops the pod', () => {
+  for (const text of ['in=1};flush', 'in=$(id)', '*', '--target=1', 'in=', 'ip=example.test', 'ip=cafe.de', 'ip6=cafe', 'in=cafe']) {
+    const { status, answer } = add({ 'sigil/redirect': text });
+    assert.equal(status, 1, text);
+    assert.match(answer.details ?? '', /each argument must be/, text);
+  }
+  assert.equal(rules(), '');
+});
+
+test('a pod with the annotation gets the rules, and a second call replaces them', () => {
+  assert.deepEqual(add({ 'sigil/redirect': 'in=9090' }), { status: 0, answer: prevResult });
+  assert.match(rules(), /dport 9090 return\s+meta l4proto tcp redirect to :15006/);
+  assert.equal(add({ 'sigil/redirect': '' }).status, 0);
+  assert.match(rules(), /15021-15039 return\s+meta l4proto tcp redirect to :15006/);
+});
+
+test('the installer leaves the list as it found it', async () => {
+  installer.kill('SIGTERM');
+  assert.deepEqual(await once(installer, 'exit'), [0, null]);
+  assert.deepEqual(stored(), original);
+});

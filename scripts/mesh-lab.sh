@@ -1,0 +1,17 @@
+#!/usr/bin/env bash
+# Runs a command in a network namespace of its own, in which integration/mesh/lab.ts makes a node and its pods. Needs root, and
+# installs Debian's packages for the tools that are missing.
+set -euo pipefail
+here=$(dirname "${BASH_SOURCE[0]}")
+export PATH="$PATH:/usr/sbin"
+
+missing=()
+for pair in nft:nftables ip:iproute2 jq:jq busybox:busybox-static; do
+  command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}")
+done
+if [ ${#missing[@]} != 0 ]; then
+  bash "$here/apt-get.sh" update >&2
+  bash "$here/apt-get.sh" install -y --no-install-recommends "${missing[@]}" >&2
+fi
+bash "$here/setup-envoy.sh" >/dev/null
+exec unshare --net "$@"

@@ -1,0 +1,130 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { silentLogger } from '../../common/log/logger.ts';
+import { scopeKey, Table } from '../../common/mesh/table.ts';
+import { dialUnix } from '../../common/rpc/client/rpc-channel.ts';
+import { deltaListeners } from '../../common/rpc/services/envoy-mesh.ts';
+import { envoy as extracted } from '../../proto/gen/envoy-mesh.js';
+import { envoy } from '../../proto/gen/envoy-sds.js';
+import { withCliBench } from '../../testkit/cli-bench.ts';
+import { aNode } from '../../testkit/envoy-client.ts';
+import { FakeClock } from '../../testkit/fake-clock.ts';
+import { rowOf } from '../../testkit/mesh.ts';
+import { readAccessLog } from './access-log.ts';
+import { listenerOf } from './listener.ts';
+import { createSidecarServices } from './service.ts';
+
+const { DeltaDiscoveryRequest, DeltaDiscoveryResponse } = envoy.service.discovery.v3;
+const [own, foreign] = [
+  rowOf('10.96.0.1', 80, ['orders']),
+  rowOf('10.96.0.2', 80, ['pay'], 'bank'),
+];
+
+/** Opens a stream; each call of the result reads one response, with `-` before a removed name. */
+type Open = (
+  minor: number | undefined,
+  held?: Record<string, string>,
+) => Promise<() => Promise<string[]>>;
+
+function withAgent(use: (table: Table, open: Open) => Promise<void>): Promise<void> {
+  const table = new Table();
+  const methods = createSidecarServices({
+    table,
+    podOf: async () => 'shop/web',
+    connections: new Set(),
+    clock: new FakeClock(),
+    log: silentLogger,
+  });
+  return withCliBench([], methods, async ({ socketPath }) => {
+    const channel = dialUnix(socketPath);
+    await use(table, async (minor, held = {}) => {
+      const stream = channel.open(deltaListeners);
+      const node = aNode(minor === undefined ? undefined : { major: 1, minor });
+      await stream.send(
+        DeltaDiscoveryRequest.encode({ node, initial_resource_versions: held }).finish(),
+      );
+      const messages = stream.messages[Symbol.asyncIterator]();
+      return async () => {
+        const bytes = (await messages.next()).value as Uint8Array;
+        const { resources, removed_resources: removed } = DeltaDiscoveryResponse.decode(bytes);
+        assert.ok(resources.length > 1 || bytes.length < 1_000);
+        return [...resources.map(({ name }) => name), ...removed.map((name) => `-${name}`)];
+      };
+    }).finally(() => channel.close());
+  });
+}
+
+test('the first answer is the whole table, and each change after it is one listener of less than 1 kB', () =>
+  withAgent(async (table, open) => {
+    const next = await open(40);
+    table.change([own, foreign]);
+    assert.deepEqual(await next(), [own.key, foreign.key]);
+    table.change([structuredClone(foreign), rowOf('10.96.0.1', 80, ['next', 'orders'])]);
+    assert.deepEqual(await next(), [own.key]);
+    table.change([{ key: own.key }]);
+    assert.deepEqual(await next(), [`-${own.key}`]);
+  }));
+
+test('an empty table is an answer, so that the first sidecar of a cluster starts', () =>
+  withAgent(async (table, open) => {
+    table.change([]);
+    assert.deepEqual(await (await open(40))(), []);
+  }));
+
+test('an Envoy that comes back gets only the difference, and its older stream ends', () =>
+  withAgent(async (table, open) => {
+    table.change([own, foreign]);
+    const older = await open(40);
+    await older();
+    const next = await open(41, {
+      [own.key]: listenerOf(own.destination!).version,
+      [foreign.key]: 'old',
+      gone: 'old',
+    });
+    assert.deepEqual(await next(), [foreign.key, '-gone']);
+    await assert.rejects(older, /a newer stream/);
+  }));
+
+test("a namespace's limit counts at once, both ways", () =>
+  withAgent(async (table, open) => {
+    const limit = { key: scopeKey('shop'), scope: { namespaces: ['shop'] } };
+    table.change([own, foreign, limit]);
+    const next = await open(40);
+    assert.deepEqual(await next(), [own.key]);
+    table.change([{ key: limit.key }]);
+    assert.deepEqual(await next(), [foreign.key]);
+    table.change([limit]);
+    assert.deepEqual(await next(), [`-${foreign.key}`]);
+  }));
+
+test('an Envoy before 1.40, or of an unknown version, gets the reason and no listener', () =>
+  withAgent(async (table, open) => {
+    table.change([own]);
+    for (const minor of [39, undefined])
+      await assert.rejects(await open(minor), /before 1.40 it would accept every peer/);
+  }));
+
+test('the bytes of a listener stay the same in every version, or an upgrade would drain connections', () => {
+  assert.equal(listenerOf(own.destination!).version, 'mWnOHZepTGjK');
+});
+
+test('a public address of a plain client is dropped, and a connection that lasts counts once', () => {
+  const { AccessLogCommon } = extracted.extract;
+  const read = (address: string, type: number) => {
+    const bytes = AccessLogCommon.encode({
+      downstream_remote_address: { socket_address: { address } },
+      access_log_type: type,
+    }).finish();
+    const total = readAccessLog('in', AccessLogCommon.decode(bytes), 'shop/web', 0);
+    return [total.address, total.count];
+  };
+  assert.deepEqual(
+    [read('203.0.113.9', 1), read('2001:db8::1', 1), read('no address', 1), read('10.0.0.1', 2)],
+    [
+      ['', 1],
+      ['', 1],
+      ['', 1],
+      ['10.0.0.1', 0],
+    ],
+  );
+});

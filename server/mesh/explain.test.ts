@@ -1,0 +1,219 @@
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { dialUnix } from '../../common/rpc/client/rpc-channel.ts';
+import type { Channel } from '../../common/rpc/contract.ts';
+import { meshService as api, type TableChange } from '../../common/rpc/services/server-mesh.ts';
+import { withCliBench, type CliBench } from '../../testkit/cli-bench.ts';
+import { meshNamespace, meshPod, meshService, meshWorld } from '../../testkit/mesh-world.ts';
+import { idOf } from '../../testkit/mesh.ts';
+import { objectOf } from '../../testkit/registrar.ts';
+import { meshAgentMethods } from '../api/mesh/agent-methods.ts';
+import { meshOperatorMethods } from '../api/mesh/operator-methods.ts';
+import { meshCommands } from '../cli/mesh-commands.ts';
+
+type World = Awaited<ReturnType<typeof meshWorld>> & CliBench & { readonly agent: Channel };
+
+/** web-1 and orders-1 are in the mesh; `agent` calls as that of node n1. */
+async function withShop(
+  t: TestContext,
+  use: (world: World) => Promise<void>,
+  cluster = 'prod',
+): Promise<void> {
+  const world = await meshWorld(t);
+  await world.after(
+    meshService('shop/orders', '10.96.0.5'),
+    meshPod('shop/orders-1', { address: '10.0.0.2' }),
+    meshPod('shop/web-1', { address: '10.0.0.1' }),
+  );
+  const selectors = [`cluster:${cluster}`, 'agent_node_uid:uid-n1'].map((value) => ({
+    type: 'k8s_psat',
+    value,
+  }));
+  const methods = [
+    ...meshOperatorMethods([world.mesh]),
+    ...meshAgentMethods([world.mesh], () => selectors, world.clock),
+  ];
+  await withCliBench(meshCommands, methods, async (bench) => {
+    const agent = dialUnix(bench.socketPath);
+    await use({ ...world, ...bench, agent }).finally(() => agent.close());
+  });
+}
+
+async function watch(agent: Channel, version: string) {
+  const stream = agent.open(api.WatchTable);
+  await stream.send({ version });
+  stream.end();
+  const messages = stream.messages[Symbol.asyncIterator]();
+  return async () => (await messages.next()).value as TableChange;
+}
+
+test('an agent gets the table, then each change, and nothing again that it has', (t) =>
+  withShop(t, async ({ agent, after }) => {
+    const gist = ({ replaces_all: all, rows }: TableChange) => [all, ...rows.map(({ key }) => key)];
+    const next = await watch(agent, 'of another table');
+    assert.deepEqual(gist(await next()), [true, '10.96.0.5_80']);
+    await after(meshService('shop/web', '10.96.0.6'));
+    const change = await next();
+    assert.deepEqual(gist(change), [false, '10.96.0.6_80']);
+    assert.deepEqual(gist(await (await watch(agent, change.version))()), [false]);
+    assert.equal(await next(), undefined, 'the older watch of the node ends');
+  }));
+
+test('a large table comes in pages, of which only the last has the version', (t) =>
+  withShop(t, async ({ agent, after, mesh }) => {
+    await after(
+      meshService('shop/web', '10.96.0.6', {
+        ports: Array.from({ length: 3_000 }, (_, at) => ({ port: 5_000 + at })),
+      }),
+    );
+    const next = await watch(agent, '');
+    const [first, last] = [await next(), await next()];
+    assert.deepEqual(
+      [first.replaces_all, first.version, last.replaces_all, last.version],
+      [true, '', false, mesh.builder.table.version],
+    );
+    assert.equal(first.rows.length + last.rows.length, 3_001);
+  }));
+
+test('a server that lost the cluster gives its table only to an agent that has none', (t) =>
+  withShop(t, async ({ agent, after, cluster }) => {
+    cluster.goAway();
+    await after();
+    await assert.rejects(await watch(agent, 'newer'), /view of cluster "prod" is incomplete/);
+    assert.equal((await (await watch(agent, ''))()).rows.length, 1);
+  }));
+
+test('an agent of another cluster gets no table', (t) =>
+  withShop(
+    t,
+    async ({ agent }) => assert.rejects(await watch(agent, ''), /no cluster that has a mesh/),
+    'other',
+  ));
+
+test('explain says why a call is mTLS, plain, refused or reset', (t) =>
+  withShop(t, async ({ after, run }) => {
+    const says = async (from: string, to: string, pattern: RegExp) => {
+      const { out, err } = await run(`mesh explain $SOCKET -from ${from} -to ${to}`);
+      assert.match(out + err, pattern);
+    };
+    await after(
+      ...[
+        meshPod('shop/old-1', { mode: 'none' }),
+        meshService('shop/old', '10.96.0.6'),
+        meshService('shop/empty', '10.96.0.7'),
+      ],
+      ...[
+        meshPod('shop/vault-1', { mode: 'strict' }),
+        meshPod('shop/vault-2', { mode: 'none' }),
+        meshService('shop/vault', '10.96.0.8'),
+      ],
+      meshPod('shop/around-1', {
+        annotations: { 'sigil/exclude-outbound-networks': '10.96.0.0/16' },
+      }),
+      ...[
+        meshNamespace('front', 'strict', { 'sigil/mesh-namespaces': '' }),
+        meshPod('front/page-1'),
+      ],
+    );
+    await says(
+      'shop/web-1',
+      'shop/orders',
+      /at 10.96.0.5:80\n {2}mtls: \S+sa\/web accepts only \S+sa\/orders/,
+    );
+    await says(
+      'shop/web-1',
+      'shop/orders-1',
+      /mtls: .*\n.*own address\n {2}plain: no headless Service/,
+    );
+    await says('shop/web-1', 'shop/old', /plain: pod shop\/old-1 has no sidecar/);
+    await says('shop/old-1', 'shop/vault', /refused: pod shop\/vault-1 is strict/);
+    await says('shop/web-1', 'shop/vault', /reset: .*vault-2 has no sidecar/);
+    await says('shop/web-1', 'shop/empty', /reset: the Service selects no pod/);
+    await says('shop/around-1', 'shop/orders', /plain: .*exclude-outbound-networks/);
+    await says('front/page-1', 'shop/orders', /plain: sigil\/mesh-namespaces of namespace front/);
+    await says('web-1', 'shop/orders', /from must be NAMESPACE\/NAME/);
+    await says('shop/web-1', 'shop/nope', /to: nothing that runs is named/);
+  }));
+
+test('a proof needs a recent mTLS connection and no plain one', (t) =>
+  withShop(t, async ({ agent, clock, run }) => {
+    const prove = async () =>
+      (await run('mesh prove $SOCKET -from shop/web-1 -to shop/orders -wait 0s', { clock })).out;
+    const report = (more: object) =>
+      agent.unary(api.ReportConnections, {
+        totals: [
+          {
+            pod: 'shop/orders-1',
+            address: '10.0.0.1',
+            port: 8080,
+            count: 3,
+            last_seen_ms: clock.now(),
+            ...more,
+          },
+        ],
+      });
+    const mtls = { outcome: 'mtls', peer_id: idOf('web'), own_id: idOf('orders') };
+    assert.match(await prove(), /Not proved: no recent mTLS/);
+    await report({ outcome: 'plain' });
+    await report(mtls);
+    assert.match(await prove(), /Not proved: a recent connection was plain/);
+    await clock.advance(80_000);
+    await report(mtls);
+    assert.match(
+      await prove(),
+      /^shop\/web-1 -> shop\/orders-1:8080: mtls, count 3.*\n.*sa\/web -> .*sa\/orders\nProved/,
+    );
+  }));
+
+test('an agent reports only for the pods of its node, and no address or control character reaches an operator', (t) =>
+  withShop(t, async ({ agent, after, run }) => {
+    await after(objectOf('Node', 'n2'), meshPod('shop/far-1', { spec: { nodeName: 'n2' } }));
+    const total = {
+      pod: 'shop/web-1',
+      outcome: 'plain',
+      address: '192.168.7.7',
+      port: 80,
+      count: 1,
+    };
+    await agent.unary(api.ReportConnections, {
+      totals: [
+        total,
+        { ...total, pod: 'shop/far-1' },
+        { ...total, outcome: 'odd' },
+        { ...total, detail: '\x1b[2J' },
+      ],
+    });
+    assert.match(
+      (await run('mesh connections $SOCKET -namespace shop')).out,
+      /^\(no known pod\) -> shop\/web-1:80: plain, count 1, last \S+\n$/,
+    );
+    assert.doesNotMatch((await run('mesh connections $SOCKET -output json')).out, /192\.168/);
+  }));
+
+test('each pod that is not as its namespace wants is listed, counted, and told once', (t) =>
+  withShop(t, async ({ after, clock, cluster, metrics, run }) => {
+    await after(
+      meshPod('shop/early-1', { mode: 'none' }),
+      meshPod('shop/host-1', { spec: { hostNetwork: true } }),
+      meshPod('shop/strict-1', {
+        mode: 'strict',
+        annotations: { 'sigil/exclude-inbound-ports': '9090' },
+      }),
+      meshPod('shop/nameless-1', { annotations: { 'sigil/identity': idOf('web') } }),
+      meshPod('shop/waiting-1', { isReady: false, address: '10.0.0.9' }),
+      ...[objectOf('Namespace', 'plain'), meshPod('plain/any-1', { mode: 'none' })],
+    );
+    await clock.advance(35_000);
+    const reasons = (cluster.posted as { reason: string }[]).map(({ reason }) => reason);
+    assert.deepEqual(reasons, [
+      'MeshNotInjected',
+      'MeshLeftOut',
+      'MeshOtherMode',
+      'MeshNoIdentity',
+      'MeshWaiting',
+    ]);
+    assert.equal(metrics.value('mesh_pods prod InMesh'), 2);
+    const { out } = await run('mesh status $SOCKET');
+    assert.match(out, /strict-1: OtherMode: .*\n {2}accepts plain clients on ports 9090\n/);
+    assert.match(out, /Pods: 7. With a sidecar: 5./);
+  }));

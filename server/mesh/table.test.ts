@@ -1,0 +1,220 @@
+import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
+import { test } from 'node:test';
+import { meshNamespace, meshPod, meshService, meshWorld } from '../../testkit/mesh-world.ts';
+import { idOf } from '../../testkit/mesh.ts';
+import { objectOf, ruleOf, settingsOf } from '../../testkit/registrar.ts';
+import { holdMs } from './model/table-builder.ts';
+
+const orders = meshService('shop/orders', '10.96.0.5');
+const served = { '10.96.0.5_80': 'orders' };
+
+test('a Service is served at its ClusterIPs for TCP, with the IDs of the pods that it selects in its own namespace', async (t) => {
+  const { after } = await meshWorld(t);
+  const ports = [
+    { port: 80, targetPort: 'http' },
+    { port: 81, protocol: 'UDP' },
+    { port: 82, targetPort: 'absent' },
+  ];
+  const table = await after(
+    meshService('shop/orders', '', {
+      clusterIPs: ['10.96.0.5', 'fd00::5'],
+      externalIPs: ['192.0.2.1'],
+      ports,
+    }),
+    ...[
+      meshPod('shop/orders-1'),
+      meshPod('shop/web-1'),
+      meshNamespace('other'),
+      meshPod('other/orders-1', { account: 'foreign' }),
+    ],
+  );
+  assert.deepEqual(table, { ...served, 'fd00..5_80': 'orders' });
+});
+
+test('the ID of a new pod is there before it is scheduled, and goes with its last pod', async (t) => {
+  const { after, remove } = await meshWorld(t);
+  const next = meshPod('shop/orders-2', {
+    account: 'next',
+    isReady: false,
+    spec: { nodeName: undefined },
+  });
+  assert.deepEqual(await after(orders, meshPod('shop/orders-1'), next), {
+    '10.96.0.5_80': 'next,orders',
+  });
+  remove('Pod', 'shop/orders-1');
+  assert.deepEqual(await after(), { '10.96.0.5_80': 'next' });
+});
+
+test('a pod chooses among its registered identities, and cannot claim another', async (t) => {
+  const { after } = await meshWorld(t);
+  const asking = (key: string, identity: string) =>
+    meshPod(key, { annotations: { 'sigil/identity': identity } });
+  const pods = [
+    meshPod('shop/orders-1'),
+    meshPod('shop/web-1'),
+    asking('shop/orders-2', idOf('web')),
+    asking('shop/orders-3', 'spiffe://example.test/custom'),
+  ];
+  assert.deepEqual(await after(orders, ...pods), served);
+  assert.deepEqual(await after(ruleOf('all', 'custom')), { '10.96.0.5_80': 'custom,orders' });
+});
+
+test('one pod without a sidecar makes a Service plain at once, until a strict pod is ready', async (t) => {
+  const { after } = await meshWorld(t);
+  assert.deepEqual(await after(orders, meshPod('shop/orders-1')), served);
+  assert.deepEqual(await after(meshPod('shop/orders-2', { mode: 'none', isReady: false })), {});
+  assert.deepEqual(await after(meshPod('shop/orders-3', { mode: 'strict', isReady: false })), {});
+  assert.deepEqual(await after(meshPod('shop/orders-3', { mode: 'strict' })), served);
+});
+
+test('a pod that has ended does not count', async (t) => {
+  const { after } = await meshWorld(t);
+  const evicted = { ...meshPod('shop/orders-2', { mode: 'none' }), status: { phase: 'Failed' } };
+  assert.deepEqual(await after(orders, meshPod('shop/orders-1'), evicted), served);
+});
+
+test('a port whose server speaks first is served only when strict, and an excluded port never', async (t) => {
+  const { after } = await meshWorld(t);
+  const annotations = { 'sigil/exclude-inbound-ports': '9090', 'sigil/server-first-ports': '7000' };
+  const service = meshService('shop/db', '10.96.0.6', {
+    ports: [3306, 7000, 9090].map((port) => ({ port })),
+  });
+  assert.deepEqual(await after(service, meshPod('shop/db-1', { annotations })), {});
+  assert.deepEqual(await after(meshPod('shop/db-1', { annotations, mode: 'strict' })), {
+    '10.96.0.6_3306': 'db',
+    '10.96.0.6_7000': 'db',
+  });
+});
+
+test('a headless Service is served pod by pod, each with its own ID', async (t) => {
+  const { after } = await meshWorld(t);
+  const table = await after(
+    meshService('shop/db', 'None', { ports: [] }),
+    meshPod('shop/db-0', { address: '10.0.0.1' }),
+    meshPod('shop/db-1', { address: '10.0.0.2', account: 'second' }),
+    meshPod('shop/db-2', { address: '10.0.0.3', mode: 'none' }),
+  );
+  assert.deepEqual(table, { '10.0.0.1_8080': 'db', '10.0.0.2_8080': 'second' });
+});
+
+test("a pod that claims a Service's address does not answer for it", async (t) => {
+  const { after } = await meshWorld(t);
+  const thief = [
+    meshService('shop/thief', 'None', { ports: [{ port: 80 }] }),
+    meshPod('shop/thief-0', { address: '10.96.0.5' }),
+  ];
+  assert.deepEqual(await after(orders, meshPod('shop/orders-1'), ...thief), served);
+});
+
+test('a Service without a selector stays plain, unless an administrator names its IDs', async (t) => {
+  const { after } = await meshWorld(t, {
+    service: { 'shop/vm': { spiffe_ids: ['spiffe://example.test/vm'], addresses: ['FD00:0::7'] } },
+  });
+  const table = await after(
+    meshPod('shop/web-1'),
+    meshService('shop/vm', '10.96.0.7', { selector: undefined }),
+    meshService('shop/bare', '10.96.0.8', { selector: undefined }),
+  );
+  assert.deepEqual(table, { '10.96.0.7_80': 'vm', 'fd00..7_80': 'vm' });
+  assert.throws(
+    () =>
+      settingsOf({ mesh: { service: { 'shop/vm': { spiffe_ids: ['spiffe://other.test/vm'] } } } }),
+    /trust domain/,
+  );
+});
+
+test('a Service that flaps, with all its pods, changes nothing; one that stays away goes after the hold', async (t) => {
+  const { after, remove, clock } = await meshWorld(t);
+  for (let round = 0; round < 2; round++) {
+    await after(orders, meshPod('shop/orders-1'));
+    remove('Pod', 'shop/orders-1');
+    assert.deepEqual(await after(), served);
+    remove('Service', 'shop/orders');
+    await clock.advance(holdMs - 5_000);
+    assert.deepEqual(await after(), served);
+  }
+  await clock.advance(10_000);
+  assert.deepEqual(await after(), {});
+});
+
+test('a hold ends as soon as the address has a new owner, even while the old pod is still listed', async (t) => {
+  const { after, remove } = await meshWorld(t);
+  const leaving = meshPod('shop/db-0', {
+    address: '10.0.0.1',
+    metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' },
+  });
+  await after(orders, meshPod('shop/orders-1'), meshService('shop/db', 'None'), leaving);
+  remove('Service', 'shop/orders');
+  assert.deepEqual(await after(), { ...served, '10.0.0.1_8080': 'db' });
+  assert.deepEqual(
+    await after(
+      objectOf('Namespace', 'plain'),
+      meshPod('plain/any-0', { mode: 'none', address: '10.0.0.1' }),
+    ),
+    served,
+  );
+  assert.deepEqual(await after(meshService('plain/any', '10.96.0.5', { ports: [] })), {});
+});
+
+test('without the API server the table stays as it is, and a new server has none', async (t) => {
+  const { after, cluster, clock, remove, startServer } = await meshWorld(t);
+  await after(orders, meshPod('shop/orders-1'));
+  remove('Pod', 'shop/orders-1');
+  await after();
+  cluster.goAway();
+  await clock.advance(holdMs + 10_000);
+  assert.deepEqual(await after(), served);
+  assert.equal((await startServer()).builder.table.version, '');
+});
+
+test('a namespace limits whose Services it gets, and a malformed limit limits nothing', async (t) => {
+  const { after, mesh } = await meshWorld(t);
+  await after(orders, meshPod('shop/orders-1'));
+  for (const [name, limit, gets] of [
+    ['shop', '', true],
+    ['front', '', false],
+    ['front', 'a, shop', true],
+    ['front', 'a', false],
+    ['front', 'a;b', true],
+  ] as const) {
+    await after(meshNamespace(name, 'strict', { 'sigil/mesh-namespaces': limit }));
+    assert.equal(mesh.builder.table.findFor(name, '10.96.0.5_80') !== undefined, gets, limit);
+  }
+});
+
+for (const seed of [1, 2, 3]) {
+  test(`after any changes and their holds, the table is that of a server which starts anew (seed ${seed})`, async (t) => {
+    const { after, remove, clock, mesh, startServer } = await meshWorld(t);
+    let draws = 0;
+    const pick = <T>(...from: T[]) =>
+      from[hash('sha256', `${seed} ${draws++}`, 'buffer').readUInt16BE() % from.length]!;
+    for (let step = 0; step < 300; step++) {
+      const [app, number] = [pick(1, 2, 3, 4), pick(1, 2, 3)];
+      const labels = { app: `a${pick(app, app, 1)}`, tier: pick('x', 'y') };
+      const [pod, service] = [`shop/a${app}-${number}`, `shop/a${app}`];
+      const action = pick('pod', 'pod', 'pod', 'service', 'service', 'no pod', 'no service');
+      if (action === 'no pod') remove('Pod', pod);
+      else if (action === 'no service') remove('Service', service);
+      else if (action === 'service')
+        await after(
+          meshService(service, pick('None', `10.96.0.${app}`), pick({}, { selector: labels })),
+        );
+      else {
+        const metadata = { labels, creationTimestamp: new Date(step * 1000).toISOString() };
+        await after(
+          meshPod(pod, {
+            mode: pick('none', 'permissive', 'strict', 'strict'),
+            account: pick('p', 'q'),
+            isReady: pick(true, false),
+            address: `10.0.${pick(1, 2, 3)}.${number}`,
+            metadata,
+          }),
+        );
+      }
+    }
+    await clock.advance(holdMs + 5_000);
+    assert.ok(mesh.builder.table.size > 0);
+    assert.equal((await startServer()).builder.table.version, mesh.builder.table.version);
+  });
+}

@@ -1,0 +1,180 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Labels } from '../../../common/kube/kube-object.ts';
+import { silentLogger } from '../../../common/log/logger.ts';
+import { idOf, injected, injectionSettings as settings } from '../../../testkit/mesh.ts';
+import { findRecord, type PodObject } from '../pod-spec.ts';
+import { inject } from './inject.ts';
+import { answerReview } from './review.ts';
+
+const podOf = (spec: object = {}, annotations: Labels = {}): PodObject => ({
+  metadata: { annotations },
+  spec: { containers: [{ name: 'app' }], ...spec },
+});
+const initNames = ({ spec }: PodObject) => spec?.initContainers?.map(({ name }) => name);
+const restricted = { labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } };
+const namespace = { name: 'shop', uid: '', labels: { 'sigil/mesh': 'strict' } };
+const probed = podOf(
+  {
+    initContainers: [
+      {
+        name: 'own',
+        restartPolicy: 'Always',
+        startupProbe: { grpc: { port: 9000, service: 'a' } },
+      },
+    ],
+    containers: [
+      {
+        name: 'app',
+        fieldOfTomorrow: 1,
+        ports: [{ name: 'web', containerPort: 8443 }],
+        livenessProbe: {
+          httpGet: {
+            port: 'web',
+            path: '/live',
+            scheme: 'HTTPS',
+            httpHeaders: [{ name: 'a', value: 'b' }],
+          },
+          periodSeconds: 7,
+        },
+        readinessProbe: { tcpSocket: { port: 7000 } },
+        startupProbe: { httpGet: { port: 9090 } },
+        lifecycle: {
+          preStop: { httpGet: { host: 'elsewhere', port: 80 } },
+          postStart: { exec: { command: ['true'] } },
+        },
+      },
+    ],
+  },
+  {
+    'sigil/exclude-inbound-ports': '9090',
+    'prometheus.io/scrape': 'true',
+    'prometheus.io/port': '8080',
+  },
+);
+
+test("the rules and the sidecar come before the pod's own containers, and only probes of redirected ports change", () => {
+  const pod = injected(probed, 'strict');
+  assert.deepEqual(initNames(pod), ['sigil-redirect', 'sigil-proxy', 'own']);
+  assert.equal(findRecord(pod)?.identity, idOf('default'));
+  assert.deepEqual(pod.spec?.initContainers?.[2]?.['startupProbe'], {
+    grpc: { port: 15022, service: 'a' },
+  });
+  assert.deepEqual(pod.spec.containers?.[0], {
+    ...probed.spec?.containers?.[0],
+    livenessProbe: {
+      httpGet: {
+        port: 15021,
+        path: '/probe/app/livenessProbe',
+        scheme: 'HTTP',
+        httpHeaders: [{ name: 'a', value: 'b' }],
+      },
+      periodSeconds: 7,
+    },
+    readinessProbe: { httpGet: { port: 15021, path: '/probe/app/readinessProbe', scheme: 'HTTP' } },
+  });
+});
+
+test('a pod that was injected before comes out as if it had not been, also in another mode and place', () => {
+  const once = injected(probed, 'permissive');
+  assert.deepEqual(injected(once, 'permissive'), once);
+  assert.deepEqual(
+    injected(once, 'strict', { name: 'other', ...restricted }),
+    injected(probed, 'strict', { name: 'other', ...restricted }),
+  );
+});
+
+test('a second pass keeps the image and the limits that others gave the sidecar', () => {
+  const once = injected(podOf(), 'strict');
+  Object.assign(once.spec!.initContainers![1]!, {
+    image: 'mirror/envoy',
+    resources: { limits: { cpu: '1' } },
+  });
+  assert.deepEqual(injected(once, 'strict'), once);
+});
+
+test("the CNI plugin is asked where NET_ADMIN is forbidden, with the pod's annotations over those of the namespace", () => {
+  const annotations = {
+    'sigil/exclude-inbound-ports': '1',
+    'sigil/exclude-outbound-ports': '9, 5-10,',
+  };
+  const pod = injected(
+    podOf({}, { 'sigil/exclude-inbound-ports': '2', 'sigil/redirect': 'in=1-65535' }),
+    'strict',
+    { ...restricted, annotations },
+  );
+  assert.deepEqual(
+    [initNames(pod), pod.metadata.annotations?.['sigil/redirect']],
+    [['sigil-proxy'], 'in=2 out=5-10'],
+  );
+  assert.throws(
+    () => injected(podOf(), 'strict', restricted, { rules: 'init' }),
+    /without its CNI plugin/,
+  );
+});
+
+test('a wrong annotation is refused with its name and the rule', () => {
+  const wrong = {
+    'exclude-inbound-ports': ['0', '65536', '9-1', 'http', '1;2', '1 2'],
+    'exclude-outbound-networks': ['10.0.0.1', '10.0.0.0/33', 'a.test/8', '::ffff:10.0.0.0/104'],
+    identity: ['web', 'spiffe://a/$(B)'],
+    'proxy-cpu': ['much'],
+    'proxy-workers': ['0'],
+    'exclude-ports': ['80'],
+    'mesh-namespaces': ['shop'],
+  };
+  for (const [name, values] of Object.entries(wrong)) {
+    for (const value of values)
+      assert.throws(
+        () => injected(podOf({}, { [`sigil/${name}`]: value }), 'strict'),
+        new RegExp(`sigil/${name} of the pod (must|is unknown|belongs)`),
+        value,
+      );
+  }
+  assert.throws(
+    () => injected(podOf(), 'strict', { annotations: { 'sigil/mesh-namespaces': 'a b' } }),
+    /of the namespace must/,
+  );
+  assert.throws(() => injected(podOf(), 'Strict'), /must be permissive, strict or disabled/);
+});
+
+test('a pod that could not work with the sidecar is refused', () => {
+  const refuses = (spec: object, reason: RegExp) =>
+    assert.throws(() => injected(podOf(spec), 'strict'), reason);
+  refuses({ securityContext: { runAsUser: 1337 } }, /container app runs as user 1337/);
+  refuses(
+    { initContainers: [{ name: 'first', securityContext: { runAsUser: 1337 } }] },
+    /container first runs as/,
+  );
+  refuses({ containers: [{ name: 'app', ports: [{ containerPort: 15006 }] }] }, /port 15006/);
+  refuses({ initContainers: [{ name: 'sigil-proxy' }] }, /reserved/);
+  refuses({ containers: [{ name: 'linkerd-proxy' }] }, /another mesh/);
+  refuses({ ...injected(podOf(), 'strict').spec, hostNetwork: true }, /a copy with a sidecar/);
+});
+
+test('a pod is refused while it could land on a node without native sidecars', () => {
+  const at = (spec: object) =>
+    inject(podOf(spec), { namespace, oldNodes: new Map([['old', { pool: 'a' }]]) }, settings);
+  for (const spec of [{}, { nodeName: 'old' }, { nodeSelector: { pool: 'a' } }])
+    assert.throws(() => at(spec), /node old/);
+  for (const spec of [{ nodeName: 'new' }, { nodeSelector: { pool: 'b' } }])
+    assert.equal(at(spec).patch.length, 4);
+});
+
+test('the webhook refuses when it cannot read the namespace, but never in a system namespace or its own', async () => {
+  const reviewer = {
+    settings,
+    ownNamespace: 'own',
+    oldNodes: new Map(),
+    log: silentLogger,
+    getNamespace: () => Promise.reject(new Error('away')),
+  };
+  const ask = (name: string) =>
+    answerReview(
+      Buffer.from(JSON.stringify({ request: { uid: 'u', namespace: name, object: podOf() } })),
+      reviewer,
+    );
+  assert.match((await ask('shop')).body, /"uid":"u","allowed":false.*away/);
+  for (const name of ['own', 'kube-system']) assert.match((await ask(name)).body, /"allowed":true/);
+  assert.equal((await ask('../secrets')).status, 400);
+});

@@ -1,0 +1,85 @@
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { test } from 'node:test';
+import type { HttpTls } from '../../../common/http/http-server.ts';
+import { certificatesFromPem } from '../../../common/x509/pem.ts';
+import { FakeClock } from '../../../testkit/fake-clock.ts';
+import { checkMesh } from '../check.ts';
+import { configurationPath, WebhookTrust } from './trust.ts';
+
+const { signal } = new AbortController();
+
+function cluster() {
+  const clock = new FakeClock();
+  const secret = { metadata: { resourceVersion: 1 }, data: {} };
+  const configuration = {
+    metadata: { resourceVersion: 1 },
+    webhooks: [{ name: 'a', clientConfig: { caBundle: '' } }],
+  };
+  const at = (path: string) => (path === configurationPath ? configuration : secret);
+  const client = {
+    get: async (path: string) => structuredClone(at(path)),
+    async mergePatch(path: string, patch: unknown) {
+      assert.deepEqual((patch as typeof secret).metadata, at(path).metadata, 'conflict');
+      Object.assign(at(path), patch).metadata.resourceVersion++;
+    },
+  };
+  const trusts = ({ certPem }: HttpTls) =>
+    certificatesFromPem(atob(configuration.webhooks[0]!.clientConfig.caBundle)).some((ca) =>
+      new X509Certificate(certPem).verify(new X509Certificate(ca).publicKey),
+    );
+  return {
+    clock,
+    secret,
+    configuration,
+    client,
+    trusts,
+    replica: () => new WebhookTrust(client, 'sigil', clock),
+  };
+}
+
+test('two replicas that start together end with one CA, and then write nothing', async () => {
+  const { replica, trusts, secret, configuration } = cluster();
+  const both = [replica(), replica()];
+  await Promise.allSettled(both.map((one) => one.tend(signal)));
+  for (const one of [...both, replica()]) assert.ok(trusts(await one.tend(signal)));
+  assert.deepEqual(
+    [secret.metadata.resourceVersion, configuration.metadata.resourceVersion],
+    [2, 2],
+  );
+});
+
+for (const cause of ['is in its last year', 'is damaged']) {
+  test(`a CA that ${cause} is replaced, and stays trusted while a replica may still use it`, async () => {
+    const { replica, trusts, secret, clock } = cluster();
+    const one = replica();
+    const old = await one.tend(signal);
+    if (cause === 'is damaged') secret.data = { ...secret.data, 'ca.key': btoa('no key') };
+    else await clock.advance(9.1 * 365 * 86_400_000);
+    const fresh = await one.tend(signal);
+    assert.deepEqual([trusts(old), trusts(fresh)], [true, true]);
+    await clock.advance(660_000);
+    assert.equal(await one.tend(signal), fresh);
+    assert.deepEqual([trusts(old), trusts(fresh)], [false, true]);
+  });
+}
+
+test('k8s check misses an empty caBundle, and the settings of Cilium that defeat the mesh', async () => {
+  const { replica, client, clock } = cluster();
+  const faults = async (data: object) => {
+    const api = {
+      get: async (path: string) => (path.endsWith('cilium-config') ? { data } : client.get(path)),
+    };
+    return (await checkMesh('main', api, clock.now(), signal)).map(({ fix }) => fix).join('');
+  };
+  assert.match(await faults({}), /read the log of sigil-webhook/);
+  await replica().tend(signal);
+  assert.match(
+    await faults({ 'kube-proxy-replacement': 'true', 'cni-exclusive': 'true' }),
+    /hostNamespaceOnly.*cni.exclusive/,
+  );
+  assert.equal(
+    await faults({ 'kube-proxy-replacement': 'true', 'bpf-lb-sock-hostns-only': 'true' }),
+    '',
+  );
+});

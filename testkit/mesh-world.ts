@@ -1,0 +1,119 @@
+import type { TestContext } from 'node:test';
+import type { Labels } from '../common/kube/kube-object.ts';
+import { silentLogger } from '../common/log/logger.ts';
+import type { Table } from '../common/mesh/table.ts';
+import { ClusterMesh, createMeshMetrics } from '../server/mesh/cluster-mesh.ts';
+import { RecordedMetrics } from './envoy-service.ts';
+import { injected, injectionSettings } from './mesh.ts';
+import { objectOf, registrarWorld, settingsOf, type TestObject } from './registrar.ts';
+
+interface PodWish {
+  /** `none` for a pod without a sidecar. */
+  readonly mode?: string;
+  readonly account?: string;
+  readonly address?: string;
+  readonly isReady?: boolean;
+  readonly annotations?: Labels;
+  readonly spec?: object;
+  readonly metadata?: object;
+}
+
+/** `shop/orders-1` is on n1, has the label `app=orders` and the account `orders`, and names port 8080 `http`. */
+export function meshPod(
+  key: string,
+  { mode = 'permissive', isReady = true, address, ...wish }: PodWish = {},
+): TestObject {
+  const [namespace = '', app] = key.split(/[/-]/);
+  const containers = [{ name: 'app', ports: [{ name: 'http', containerPort: 8080 }] }];
+  const spec = {
+    nodeName: 'n1',
+    serviceAccountName: wish.account ?? app,
+    containers,
+    ...wish.spec,
+  };
+  const pod = objectOf('Pod', key, spec, {
+    uid: `uid-${key}`,
+    labels: { app },
+    annotations: wish.annotations,
+    ...wish.metadata,
+  });
+  const status = {
+    podIPs: address === undefined ? [] : [{ ip: address }],
+    conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }],
+    initContainerStatuses: [{ name: 'sigil-proxy', started: isReady }],
+  };
+  return { ...(mode === 'none' ? pod : injected(pod, mode, { name: namespace })), status };
+}
+
+/** `shop/orders` selects `app=orders`, and leads from port 80 to `http`. */
+export function meshService(key: string, clusterIP: string, spec: object = {}): TestObject {
+  const ports = [{ port: 80, targetPort: 'http' }];
+  return objectOf('Service', key, {
+    selector: { app: key.split('/')[1] },
+    clusterIPs: [clusterIP],
+    ports,
+    ...spec,
+  });
+}
+
+export function meshNamespace(
+  name: string,
+  mode = 'permissive',
+  annotations: Labels = {},
+): TestObject {
+  return objectOf('Namespace', name, {}, { labels: { 'sigil/mesh': mode }, annotations });
+}
+
+/** For each destination the last segments of its SPIFFE IDs. */
+function summaryOf(table: Table): Record<string, string> {
+  const rows = [...table.keys()].flatMap((key) => {
+    const ids = table.get(key)?.destination?.spiffe_ids;
+    return ids === undefined ? [] : [[key, ids.map((id) => id.split('/').at(-1)).join()] as const];
+  });
+  return Object.fromEntries(rows);
+}
+
+/** A cluster with node n1 and the permissive namespace shop, and a server with a registrar and a mesh. */
+export async function meshWorld(t: TestContext, block: object = {}) {
+  const world = registrarWorld(t);
+  const { clock } = world;
+  const settings = settingsOf({ mesh: block });
+  const metrics = new RecordedMetrics();
+  const startServer = async () => {
+    const { promise, resolve } = Promise.withResolvers<ClusterMesh>();
+    await world.start({
+      settings,
+      prepare(registrar, signal) {
+        const options = {
+          registrar,
+          clock,
+          log: silentLogger,
+          version: injectionSettings.version,
+          metrics: createMeshMetrics(metrics),
+        };
+        const made = new ClusterMesh({
+          ...options,
+          settings: settings.mesh ?? { services: new Map() },
+        });
+        void made.run(signal);
+        resolve(made);
+      },
+    });
+    await clock.advance(100);
+    return promise;
+  };
+  world.put(objectOf('Node', 'n1'), meshNamespace('shop'));
+  const mesh = await startServer();
+  return {
+    ...world,
+    mesh,
+    metrics,
+    startServer,
+    /** The table a tenth of a second after these objects were put. */
+    after: async (...objects: readonly TestObject[]) => {
+      world.put(...objects);
+      await clock.advance(100);
+      return summaryOf(mesh.builder.table);
+    },
+  };
+}
