@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the images of docker-compose.yml with the Docker engine at hand:
 #
-#   build-images.sh [NAME …]     of: sigil (server and agent) node envoy postgres prometheus spire; without names: sigil node envoy
+#   build-images.sh [NAME …]     of: sigil (server and agent) node envoy mariadb postgres prometheus spire; without names: sigil node envoy
 #
 # Server and agent come from the Dockerfile. The others have their official names and are made of Debian's and npm's
 # packages and the pinned Envoy, for machines that reach no image registry; an image that is there already stays.
@@ -13,6 +13,7 @@ export PATH="$PWD/node_modules/.bin:$PATH"
 debian=debian:bookworm-slim
 node=node:24-bookworm-slim
 envoy=envoyproxy/envoy:distroless-v1.40.0
+mariadb=sigil-test-mariadb:1
 postgres=postgres:17.7
 prometheus=prom/prometheus:v3.5.0
 spire=ghcr.io/spiffe/spire-server:1.15.3
@@ -75,6 +76,8 @@ build_postgres() {
   stand_in "$postgres" postgres
 }
 
+build_mariadb() { exists "$mariadb" || stand_in "$mariadb" mariadb; }
+
 build_prometheus() { exists "$prometheus" || stand_in "$prometheus" prometheus; }
 
 build_spire() {
@@ -86,7 +89,7 @@ build_spire() {
 [ $# -gt 0 ] || set -- sigil node envoy
 for name in "$@"; do
   case $name in
-    node | sigil | envoy | postgres | prometheus | spire) "build_$name" ;;
+    node | sigil | envoy | mariadb | postgres | prometheus | spire) "build_$name" ;;
     *) fail "no such image: \"$name\"" ;;
   esac
   find "$context" -mindepth 1 -delete
@@ -97,6 +100,7 @@ SIGIL_SERVER_IMAGE=$server
 SIGIL_AGENT_IMAGE=$agent
 SIGIL_NODE_IMAGE=$node
 SIGIL_ENVOY_IMAGE=$envoy
+SIGIL_MARIADB_IMAGE=$mariadb
 SIGIL_POSTGRES_IMAGE=$postgres
 SIGIL_PROMETHEUS_IMAGE=$prometheus
 SIGIL_SPIRE_IMAGE=$spire

@@ -99,6 +99,7 @@ suite('the chart', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
     'server.enabled=false': /agent.serverAddress: is required/,
     'metrics.podMonitor.enabled=true': /needs metrics.enabled/,
     'clusters.main.kubeconfigSecret=main': /must differ from clusterName/,
+    'agent.extraAttestorConfig=disable_container_selectors=true': /needs mesh.enabled=false/,
     [paris]: /needs networkPolicy.agentsFrom/,
     [`${paris},networkPolicy.enabled=false`]: /needs .ClusterName in/,
   })) {

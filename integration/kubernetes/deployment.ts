@@ -220,8 +220,13 @@ export class Deployment {
   }
 
   /** Traffic through both sidecars, a new mTLS connection for each request. */
-  async startLoad(url?: string): Promise<{ stop(): Promise<LoadReport> }> {
-    const load = await spawnOn(this.cluster.node, 'load.ts', url ?? (await this.webUrl()));
+  async startLoad(url?: string, perSecond = 50): Promise<{ stop(): Promise<LoadReport> }> {
+    const load = await spawnOn(
+      this.cluster.node,
+      'load.ts',
+      url ?? (await this.webUrl()),
+      String(perSecond),
+    );
     const output = text(load.stdout);
     return {
       async stop() {

@@ -76,10 +76,10 @@ suite('The chart on a cluster as kubeadm leaves it', { skip, timeout: 1_800_000 
     assert.deepEqual(await sigil.ask(), introduced);
   }
 
-  test('it installs without any value, and the commands that it prints show mTLS', async () => {
+  test('it installs without any value, and serves sidecars that were written by hand', async () => {
     notes = await follow(page.commandsOf('Install')[1] ?? '');
-    const answer = (await follow(noted('manifests/example'))).trim().split('\n').at(-1) ?? '';
-    assert.deepEqual(JSON.parse(answer), introduced);
+    await follow('kubectl apply -k manifests/example');
+    assert.deepEqual(await sigil.ask(120_000), introduced);
   });
 
   test('helm test fails with the right that is missing, and keeps no right of its own', async () => {
@@ -99,6 +99,7 @@ suite('The chart on a cluster as kubeadm leaves it', { skip, timeout: 1_800_000 
     const said = await follow(noted('helm test'));
     assert.match(said, /ok +create tokenreviews/);
     assert.match(said, /ok +.*the pods of the kubelet/);
+    assert.match(said, /ok +an answer of the webhook/);
   });
 
   test('an upgrade and its rollback replace server and agents, keep the CA, and lose no request', async (t) => {
@@ -123,7 +124,10 @@ suite('The chart on a cluster as kubeadm leaves it', { skip, timeout: 1_800_000 
     assert.match(await follow(find), /^sigil-example\/web-/m);
     await follow('kubectl -n sigil-example delete deployments --all --cascade=foreground');
     assert.equal(await follow(find), '');
+    const chain = () => follow('cat /etc/cni/net.d/*');
+    assert.match(await chain(), /sigil-cni/);
     await follow(uninstall);
+    assert.doesNotMatch(await chain(), /sigil-cni/);
     const named = page
       .tableOf('Uninstall')
       .flatMap(([, names = '']) => names.match(/`.+?`/g) ?? []);

@@ -2,7 +2,7 @@
  * Runs on a node: asks a URL 50 times a second, less often on a busy machine, which would do nothing else, each time
  * on a new connection, until its standard input ends and it has asked 100 times; then prints what came of it as JSON.
  *
- * usage: load.ts URL
+ * usage: load.ts URL [REQUESTS_A_SECOND]
  */
 import { get } from 'node:http';
 import { slowness } from '../local/harness/pace.ts';
@@ -19,7 +19,7 @@ function next(): void {
     void report();
     return;
   }
-  setTimeout(next, 20 * slowness());
+  setTimeout(next, (1000 / Number(process.argv[3] ?? 50)) * slowness());
   const asked = ask();
   under.add(asked);
   void asked.finally(() => under.delete(asked));

@@ -1,4 +1,4 @@
-# See docs/helm.md. Each of server, agent, csiDriver and kubectl also takes podLabels, podAnnotations, nodeSelector, affinity,
+# See docs/helm.md. Each of server, agent, csiDriver, mesh.webhook and kubectl also takes podLabels, podAnnotations, nodeSelector, affinity,
 # tolerations, topologySpreadConstraints, priorityClassName and podSecurityContext. Each image takes registry, repository, tag and digest.
 
 # Both are part of identities, and cannot change later.
@@ -151,7 +151,54 @@ registration:
   # Keys of a cluster's block, such as class_name or account_id_template.
   settings: {}
 
-# More clusters under this server, by name: kubeconfigSecret, and optionally namespace and registration (as settings above).
+# docs/mesh.md. It does nothing until a namespace has the label sigil/mesh, and is off without registration.
+mesh:
+  enabled: true
+  # By NAMESPACE/NAME: spiffe_ids that may answer for a Service beside its own pods, and optionally more addresses.
+  services: {}
+  proxy:
+    image:
+      registry: docker.io
+      repository: envoyproxy/envoy
+      tag: v1.40.0
+      digest: sha256:459f2a6404c340fe6afccd69d85527012d47f3c036765493e6f8f3113fa384de
+  # Sets the rules where Pod Security forbids NET_ADMIN. Needs csiDriver, containerd, and /bin/sh on the nodes.
+  cni:
+    enabled: true
+    # Also in namespaces without a label of Pod Security, as where the cluster's default is "baseline".
+    always: false
+    # Empty are the usual folders, or those of GKE and k3s.
+    binDir: ''
+    confDir: ''
+    resources: *small
+    securityContext:
+      allowPrivilegeEscalation: false
+      readOnlyRootFilesystem: true
+      runAsUser: 0
+      capabilities: { drop: [ALL], add: [DAC_OVERRIDE] }
+      seLinuxOptions: { type: spc_t }
+  webhook:
+    replicas: 2
+    # The API server must reach this port. Private clusters of GKE allow 10250; EKS with another CNI needs hostNetwork.
+    port: 8443
+    hostNetwork: false
+    priorityClassName: system-cluster-critical
+    topologySpreadConstraints:
+      - topologyKey: kubernetes.io/hostname
+        maxSkew: 1
+        whenUnsatisfiable: ScheduleAnyway
+        labelSelector: { matchLabels: { app.kubernetes.io/name: sigil-webhook } }
+    resources:
+      requests: { cpu: 50m, memory: 96Mi }
+      limits: { memory: 512Mi }
+    podSecurityContext:
+      runAsNonRoot: true
+      runAsUser: 65532
+      runAsGroup: 65532
+      seccompProfile: { type: RuntimeDefault }
+    securityContext: *restricted
+
+# More clusters under this server, by name: kubeconfigSecret, and optionally namespace, registration (as settings above) and mesh (false for none).
 clusters: {}
 
 postgres:

@@ -10,6 +10,7 @@ export const overlays = ['dev', 'ha', 'hardened', 'existing-spire'];
 const baseValues = {
   namespace: { create: true },
   csiDriver: { enabled: false },
+  mesh: { enabled: false },
   hardened: { jobTTLSeconds: 86_400 },
 };
 
@@ -19,7 +20,9 @@ export const renderOverlay = (name: string) =>
   withoutHelm(render(baseValues, '-f', join(chartFolder, `values/${name}.yaml`)));
 
 export const renderDriver = () =>
-  render({}, '-n', 'kube-system').filter(({ template }) => template === 'driver.yaml');
+  render({ mesh: baseValues.mesh }, '-n', 'kube-system').filter(
+    ({ template }) => template === 'driver.yaml',
+  );
 
 /** Removes a key of a map, and the map if that was its last. */
 export function removeKey(document: Document, path: readonly string[], key: string): void {

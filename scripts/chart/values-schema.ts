@@ -11,6 +11,7 @@ const label = text.regex(/^[a-z0-9]([a-z0-9-]{0,53}[a-z0-9])?$/);
 const segment = text.regex(/^[A-Za-z0-9][\w.-]*$/);
 const host = text.regex(/^[\w.:[\]-]*$/);
 const registry = text.regex(/^([\w.:-]+(\/[\w.-]+)*)?$/);
+const folder = text.regex(/^(\/[\w.-]+)*$/);
 const tag = text.regex(/^[\w.-]*$/);
 
 /** A type of Kubernetes: the API server checks what is in it. */
@@ -111,9 +112,21 @@ export const valuesSchema = z.strictObject({
   csiDriver: block({ ...pod, enabled: flag, registrar: block(container) }),
   kubectl: block(pod),
   registration: block({ enabled: flag, sharedIdentities: flag, settings: registration }),
+  mesh: block({
+    enabled: flag,
+    services: z.record(
+      text.regex(/^[-a-z\d]+\/[-a-z\d]+$/),
+      z.strictObject({ spiffe_ids: texts.min(1), addresses: texts.optional() }),
+    ),
+    proxy: block({ image: container.image }),
+    cni: block({ ...limits, enabled: flag, always: flag, binDir: folder, confDir: folder }),
+    webhook: block({ ...pod, replicas: z.int().min(1), port, hostNetwork: flag }).omit({
+      image: true,
+    }),
+  }),
   clusters: z.record(
     label,
-    block({ namespace: label, registration }).extend({ kubeconfigSecret: segment }),
+    block({ namespace: label, registration, mesh: flag }).extend({ kubeconfigSecret: segment }),
   ),
   postgres: block({ secret: text, key: segment }),
   ha: block({ enabled: flag, replicas: z.int().min(2) }),

@@ -2,7 +2,7 @@
 # Makes image archives that a tier 2 cluster imports and prints their paths:
 #
 #   pause     every pod needs it          sigil     server and agent, by the Dockerfile from this tree
-#   box       busybox and the tool peer   envoy, postgres, spire     as scripts/build-images.sh makes them
+#   box       busybox and the tool peer   envoy, mariadb, postgres, spire     as scripts/build-images.sh makes them
 #   kubectl   of the cluster's build
 #
 #   images.sh KUBERNETES_BIN OUT_FOLDER NAME…
@@ -105,7 +105,7 @@ for name in "$@"; do
       archive sigil "$(tree_key)" from_engine sigil \
         localhost/sigil-server:test=SIGIL_SERVER_IMAGE localhost/sigil-agent:test=SIGIL_AGENT_IMAGE localhost/sigil:test=SIGIL_AGENT_IMAGE
       ;;
-    envoy | postgres | spire)
+    envoy | mariadb | postgres | spire)
       tag=localhost/${name/spire/spire-server}:test
       key=$({ echo "$tag" && cat scripts/build-images.sh "integration/images/$name.Dockerfile"; } | cksum | cut -d' ' -f1)
       archive "$name" "$key" from_engine "$name" "$tag=SIGIL_${name^^}_IMAGE"

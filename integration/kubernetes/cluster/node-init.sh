@@ -35,6 +35,9 @@ mount_folders() {
   bind "$node/containerd" /var/lib/containerd
   bind "$node/podlogs" /var/log/pods
   bind "$node/conlogs" /var/log/containers
+  # These two mount points stay on the machine, empty.
+  bind "$node/cni" /etc/cni/net.d
+  bind "$node/cni-bin" /opt/cni/bin
   mount -t tmpfs -o mode=755 tmpfs /run
   mkdir -p /run/containerd /run/netns /run/lock
 }

@@ -6,9 +6,10 @@ start_node() {
   local node=$1 index=$2 node_name node_ip pod_subnet
   node_name=$(node_name_of "$index") node_ip=$(node_ip_of "$index") pod_subnet=$(pod_subnet_of "$index")
   local images=$bin/images
-  mkdir -p "$node"/{logs,kubelet,cni-state,cni,containerd,podlogs,conlogs,fake,manifests,fv}
+  mkdir -p "$node"/{logs,kubelet,cni-state,cni,cni-bin,containerd,podlogs,conlogs,fake,manifests,fv}
   [ -e "$images/box.tar" ] || "$here/images.sh" "$bin" "$images" pause box >/dev/null
   [ -z "$like" ] || "$here/addon-images.sh" "$images"
+  ln -s "$packages"/usr/lib/cni/* "$node/cni-bin/"
   write_containerd_config "$node"
   write_network_config "$node" "$pod_subnet"
   write_kubelet_config "$node" "$node_name"
@@ -44,7 +45,7 @@ disabled_plugins = ["io.containerd.snapshotter.v1.btrfs", "io.containerd.snapsho
   # Without CAP_SYS_RESOURCE an oom_score_adj below the parent's is refused.
   restrict_oom_score_adj = true
   [plugins."io.containerd.grpc.v1.cri".cni]
-    bin_dir = "$packages/usr/lib/cni"
+    bin_dir = "$node/cni-bin"
     conf_dir = "$node/cni"
   [plugins."io.containerd.grpc.v1.cri".containerd]
     snapshotter = "overlayfs"

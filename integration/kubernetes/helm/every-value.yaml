@@ -28,10 +28,14 @@ agent:
   maxUnavailable: 1
   socketAliases: [socket]
   extraConfig: rebootstrap_mode = "auto"
-  extraAttestorConfig: disable_container_selectors = true
+  extraAttestorConfig: max_poll_attempts = 30
   extraPlugins: WorkloadAttestor "unix" { plugin_data {} }
 registration:
   settings: { class_name: bank, watch_classless: true, ignore_namespaces: ['^a\.b$'] }
+mesh:
+  services:
+    shop/legacy: { spiffe_ids: ['spiffe://example.org/legacy'], addresses: [192.0.2.7] }
+  webhook: { replicas: 3, port: 9443, hostNetwork: true }
 postgres: { secret: database }
 ha: { enabled: true, replicas: 3 }
 hardened:

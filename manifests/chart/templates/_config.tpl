@@ -20,7 +20,18 @@ DATABASE: /var/lib/sigil/datastore.sqlite3
 {{/* The block of a cluster, from its settings. */}}
 {{- define "sigil.registration" -}}
 { {{- range $key, $value := . }}
+      {{- if ne $key "mesh" }}
       {{ $key }} = {{ toRawJson $value }}
+      {{- else }}
+      mesh {
+        {{- range $name, $service := $value }}
+        service {{ quote $name }} {
+          spiffe_ids = {{ toRawJson $service.spiffe_ids }}
+          addresses = {{ $service.addresses | default list | toRawJson }}
+        }
+        {{- end }}
+      }
+      {{- end }}
 {{- end }}{{ if . }}
     {{ end -}} }
 {{- end }}

@@ -33,6 +33,22 @@ spec:
       serviceAccountName: spiffe-csi-driver
       {{- end }}
       {{- include "sigil.pod" (list . $driver "node") | nindent 6 }}
+      {{- if include "sigil.hasCni" . }}
+      # Pods of the mesh wait for the driver's volume. So none of them gets its network before the plugin is chained.
+      initContainers:
+        - name: sigil-cni
+          {{- include "sigil.container" (list . (merge (dict "image" .Values.agent.image) .Values.mesh.cni)) | nindent 10 }}
+          restartPolicy: Always
+          command: [sigil-cni-install, /cni/bin, /cni/conf, /dev/shm/sigil-cni]
+          startupProbe:
+            exec: { command: [test, -e, /dev/shm/sigil-cni] }
+            periodSeconds: 1
+            timeoutSeconds: 10
+            failureThreshold: 300
+          volumeMounts:
+            - { name: cni-bin, mountPath: /cni/bin }
+            - { name: cni-conf, mountPath: /cni/conf }
+      {{- end }}
       containers:
         - name: spiffe-csi-driver
           {{- include "sigil.container" (list . $driver) | nindent 10 }}
@@ -55,6 +71,7 @@ spec:
             - { name: plugin, mountPath: /csi }
             - { name: registration, mountPath: /registration }
       volumes:
+        {{- if include "sigil.hasCni" . }}{{ include "sigil.cniFolders" . | nindent 8 }}{{ end }}
         # Of the node, as the agent's: it outlives both pods.
         - name: sockets
           hostPath: { path: /run/spire/agent-sockets, type: DirectoryOrCreate }

@@ -5,3 +5,5 @@ agent:
   nodeSelector: { sigil/agent: sigil }
 crds: { install: false }
 csiDriver: { enabled: false }
+# SPIRE's agents serve no listeners.
+mesh: { enabled: false }

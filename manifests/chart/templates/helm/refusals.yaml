@@ -9,6 +9,9 @@
 {{- if and .metrics.podMonitor.enabled (not .metrics.enabled) }}
 {{- fail "metrics.podMonitor.enabled: needs metrics.enabled" }}
 {{- end }}
+{{- if and (include "sigil.hasMesh" $) (regexMatch "disable_container_selectors\\W+true" .agent.extraAttestorConfig) }}
+{{- fail "agent.extraAttestorConfig: disable_container_selectors needs mesh.enabled=false, because sidecars are known by their container" }}
+{{- end }}
 {{- if hasKey .clusters .clusterName }}
 {{- fail (printf "clusters.%s: must differ from clusterName" .clusterName) }}
 {{- end }}

@@ -1,0 +1,448 @@
+// The chart without any value, on two nodes with the real kube-proxy and CoreDNS. Each test builds on those before it.
+import assert from 'node:assert/strict';
+import { dirname } from 'node:path';
+import { after, afterEach, before, suite, test, type TestContext } from 'node:test';
+import { helmPath } from '../../scripts/chart/render.ts';
+import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
+import { Deployment } from '../kubernetes/deployment.ts';
+import { eventually, when } from '../local/harness/poll.ts';
+import {
+  application,
+  box,
+  mariadb,
+  namespace,
+  object,
+  pair,
+  patient,
+  podSpec,
+  workload,
+} from './objects.ts';
+
+/** For a run by hand: how long the server stays away. */
+const outageMs = Number(process.env['SIGIL_MESH_OUTAGE_SECONDS'] ?? 0) * 1000;
+
+suite(
+  'The mesh on a cluster as kubeadm leaves it',
+  { skip: reasonToSkip({ like: 'kubeadm' }), timeout: 1_800_000 + outageMs },
+  () => {
+    let sigil: Deployment;
+    let notes = '';
+    const sh = (commands: string) =>
+      sigil.follow(`PATH='${dirname(helmPath())}':$PATH\n${commands}`);
+    const apply = (...objects: readonly object[]) => sigil.cluster.apply(...objects);
+    const mesh = (words: string) => sigil.server('mesh', ...words.split(' '));
+    const prove = (from: string, to: string) => mesh(`prove -from ${from} -to ${to}`);
+    const ready = (at: string, what: string) =>
+      sh(`kubectl -n ${at} rollout status ${what} --timeout=400s`);
+    const addressOf = (at: string, service: string) =>
+      sh(`kubectl -n ${at} get service ${service} -o jsonpath={.spec.clusterIP}`);
+    const get = (at: string, pod: string, host: string) =>
+      sh(`kubectl -n ${at} exec ${pod} -- timeout 30 wget -qO- http://${host}:8080/`);
+    const says = (ask: () => Promise<string>, pattern: RegExp) =>
+      eventually(
+        String(pattern),
+        async () => {
+          const said = await ask();
+          assert.match(said, pattern);
+          return said;
+        },
+        { everyMs: 1_000, deadlineMs: 90_000 },
+      );
+    const eventsSay = (at: string, pattern: RegExp) =>
+      says(() => sh(`kubectl -n ${at} get events`), pattern);
+    const podIsReady = (at: string, pod: string) =>
+      sh(`kubectl -n ${at} wait --for=condition=Ready pod/${pod} --timeout=300s`);
+    const phaseOf = (at: string, pod: string) =>
+      sh(`kubectl -n ${at} get pod ${pod} -o jsonpath={.status.phase}`);
+    const gone = (at: string, label: string) =>
+      sh(`kubectl -n ${at} wait --for=delete pod -l '${label}' --timeout=300s`);
+    const tryPod = (at: string, spec: object, metadata: object = {}) =>
+      sh(`kubectl create --dry-run=server -o jsonpath={.spec.initContainers[*].name} -f - 2>&1 <<'END' || true
+${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\nEND`);
+
+    /** Replaces the pods of a Deployment in the mesh and of its twin outside, and waits until the old ones are gone. */
+    async function roll(apps: string): Promise<void> {
+      await Promise.all(
+        ['store', 'twin'].map((at) =>
+          sh(`old=$(kubectl -n ${at} get pod -o name -l 'app in (${apps.replace(' ', ',')})')
+        kubectl -n ${at} rollout restart deployment ${apps}; kubectl -n ${at} wait --for=delete $old --timeout=400s`),
+        ),
+      );
+    }
+
+    /** Each request makes web call orders on a kept connection and on a new one, in the mesh and outside of it. */
+    async function underLoad(t: TestContext, work: () => Promise<void>): Promise<void> {
+      const start = async (at: string) =>
+        sigil.startLoad(`http://${await addressOf(at, 'web')}:8080/call`, 15);
+      const [meshed, plain] = [await start('store'), await start('twin')];
+      let reports;
+      try {
+        await work();
+      } finally {
+        reports = await Promise.all([meshed.stop(), plain.stop()]);
+      }
+      const [inside, outside] = reports;
+      t.diagnostic(
+        `failed: ${inside.failed} of ${inside.requests} in the mesh, ${outside.failed} of ${outside.requests} without`,
+      );
+      assert.ok(
+        inside.failed <= outside.failed && outside.failed < outside.requests / 100,
+        JSON.stringify(reports),
+      );
+    }
+
+    before(async () => {
+      sigil = await Deployment.startLikeKubeadm(['mariadb']);
+      notes = await sh(
+        'helm install sigil manifests/chart -n sigil --create-namespace --wait --timeout 10m',
+      );
+      await apply(
+        ...['store', 'twin'].flatMap((name) => [...namespace(name, 'privileged'), ...pair(name)]),
+        ...namespace('base', 'baseline', 'permissive'),
+        ...namespace('bank', 'restricted', 'strict'),
+        object(
+          'Pod',
+          'twin/stranger',
+          podSpec([
+            box(),
+            { ...mariadb, name: 'db', command: ['sleep', 'inf'], readinessProbe: null },
+          ]),
+        ),
+      );
+    });
+    after(() => sigil.stop());
+    afterEach(async (t) => {
+      if (!(t as { passed?: boolean }).passed)
+        console.log(
+          await sh(
+            'kubectl get pods -A -o wide; kubectl get events -A --field-selector type=Warning | tail -n 25',
+          ),
+        );
+    });
+
+    test('the commands that the chart prints prove mTLS between two ordinary applications', async () => {
+      const said = await sh(
+        /^ {2}kubectl create namespace(.+\n)+/m.exec(notes)?.[0] ?? assert.fail(notes),
+      );
+      assert.match(
+        said,
+        /ns\/shop\/sa\/web -> spiffe:\/\/example.org\/ns\/shop\/sa\/orders\n(.*\n)*Proved/,
+      );
+      await says(() => sh('kubectl -n shop logs deployment/web'), /3 orders/);
+      await sh('kubectl delete namespace shop --wait=false');
+    });
+
+    test('pods made before the label are named, and their restart brings mTLS without a failed request', async (t) => {
+      for (const at of ['store', 'twin'])
+        await says(
+          async () => sh(`curl -sSm 9 http://${await addressOf(at, 'web')}:8080/call`),
+          /answer/,
+        );
+      await underLoad(t, async () => {
+        await sh('kubectl label namespace store sigil/mesh=permissive');
+        await eventsSay('store', /MeshNotInjected +pod\/orders.*restart it/);
+        assert.match(
+          await mesh('status -namespace store'),
+          /Pods: 2. With a sidecar: 0. Accepting plain clients: 2./,
+        );
+        const startMs = performance.now();
+        await roll('web orders');
+        const address = await sh(
+          'kubectl -n store get pod -l app=orders -o jsonpath={.items[0].status.podIP}',
+        );
+        await says(
+          () => sh(`curl -s http://${address}:15021/metrics`),
+          /listener_ssl_handshake\S+ [1-9]/,
+        );
+        t.diagnostic(
+          `from the restart to mTLS: ${Math.round((performance.now() - startMs) / 1000)} s, of which the old pods linger for 10`,
+        );
+      });
+    });
+
+    test('between the nodes the bytes are TLS, while those of the twin can be read', async () => {
+      const capture = async (at: string) => {
+        const [web, orders] = [
+          await addressOf(at, 'web'),
+          await sigil.podOf(at, 'app=orders', '.status.podIP'),
+        ];
+        const hex =
+          await sh(`(while curl -sf http://${web}:8080/call/new >/dev/null; do sleep 0.1; done) & asking=$!
+        timeout 100 tcpdump -Z root -i nodebr -c 60 -w - host ${orders} and port 8080 | od -An -v -tx1; kill $asking`);
+        return Buffer.from(hex.replaceAll(/\s/g, ''), 'hex');
+      };
+      const [meshed, plain] = [await capture('store'), await capture('twin')];
+      const marks = ['answer to', 'HTTP/1.1', 'spiffe://', '\x05sigil', '\x17\x03\x03'];
+      assert.deepEqual(
+        marks.filter((mark) => meshed.includes(mark)),
+        marks.slice(3),
+      );
+      assert.ok(plain.includes('answer to'));
+    });
+
+    test('the CNI plugin serves baseline and restricted namespaces, and all kinds of probes pass a strict sidecar', async () => {
+      const probed = [
+        {
+          ...application,
+          ports: [{ name: 'http', containerPort: 8080 }],
+          startupProbe: { ...patient, grpc: { port: 9000 } },
+          readinessProbe: { ...patient, httpGet: { port: 'http', path: '/moved' } },
+        },
+        {
+          ...box('sleep 9999', 'second'),
+          startupProbe: { ...patient, exec: { command: ['true'] } },
+          readinessProbe: { ...patient, tcpSocket: { port: 7000 } },
+        },
+      ];
+      await apply(
+        ...workload('bank/ledger', probed),
+        ...workload('bank/peers', [box()], { replicas: 2 }),
+        ...['bank', 'base'].flatMap((at) => workload(`${at}/db`, [mariadb], { port: 3306 })),
+      );
+      for (const at of ['bank', 'base']) await ready(at, 'deployments,statefulsets');
+      assert.deepEqual(
+        [await tryPod('store', {}), await tryPod('base', {}), await tryPod('twin', {})],
+        ['sigil-redirect sigil-proxy', 'sigil-proxy', ''],
+      );
+    });
+
+    test('a strict pod refuses a plain client, and explain says why', async () => {
+      await podIsReady('twin', 'stranger');
+      await says(() => get('bank', 'peers-0', 'ledger'), /answer/);
+      assert.match(await get('twin', 'stranger', 'orders.store'), /answer/);
+      await assert.rejects(get('twin', 'stranger', 'ledger.bank'));
+      await says(
+        () => mesh('explain -from twin/stranger -to bank/ledger'),
+        /refused: .*twin\/stranger has no sidecar[^]*:8080: refused/,
+      );
+      await assert.rejects(mesh('prove -from twin/stranger -to store/orders -wait 0s'), {
+        stdout: /Not proved/,
+      });
+    });
+
+    test('the pods of a StatefulSet call each other and themselves by name, and a pod its own Service', async () => {
+      for (const pod of ['peers-0', 'peers-1'])
+        await says(() => get('bank', 'peers-0', `${pod}.peers`), new RegExp(pod));
+      await prove('bank/peers-0', 'bank/peers-1');
+      assert.match(await get('bank', 'deployment/ledger -c second', 'ledger'), /answer/);
+    });
+
+    test('MariaDB speaks first: plain for all while permissive, mTLS and nothing else when strict', async () => {
+      const query = (from: string, at: string) =>
+        sh(`kubectl -n ${from} -- mariadb --skip-ssl -h db.${at} -sNe 'select 6*7'`);
+      await says(() => query('base exec deployment/db', 'bank'), /42/);
+      await prove('base/db', 'bank/db');
+      await assert.rejects(query('twin exec stranger -c db', 'bank'), /Lost connection/);
+      for (const from of ['bank exec deployment/db', 'twin exec stranger -c db'])
+        assert.match(await query(from, 'base'), /42/);
+      assert.match(
+        await mesh('explain -from bank/db -to base/db'),
+        /plain: .*its server speaks first/,
+      );
+    });
+
+    test('a pod with another identity behind the address of a Service is refused', async () => {
+      const never = { ...box(), readinessProbe: { ...patient, exec: { command: ['false'] } } };
+      await apply(...workload('bank/decoy', [never]), {
+        ...object('EndpointSlice', 'bank/forged', undefined, {
+          labels: { 'kubernetes.io/service-name': 'decoy' },
+        }),
+        apiVersion: 'discovery.k8s.io/v1',
+        addressType: 'IPv4',
+        ports: [{ port: 8080 }],
+        endpoints: [{ addresses: [await sigil.podOf('bank', 'app=ledger', '.status.podIP')] }],
+      });
+      const metrics = 'kubectl -n bank exec peers-0 -- wget -qO- http://127.0.0.1:15021/metrics';
+      await says(
+        () => get('bank', 'peers-0', 'decoy').catch(() => sh(metrics)),
+        /ssl_fail_verify_san\S+ [1-9]/,
+      );
+      await assert.rejects(get('bank', 'peers-0', 'decoy'));
+      await sh(
+        'kubectl -n bank delete deployment decoy; kubectl -n bank delete deployment db; kubectl -n base delete deployment db',
+      );
+    });
+
+    test('a Job ends, and its own init container reaches a strict Service', async () => {
+      const initContainers = [box('wget -qO- http://ledger:8080/init', 'first')];
+      await apply(
+        object('Job', 'bank/once', {
+          backoffLimit: 0,
+          template: { spec: podSpec([box('true')], { initContainers, restartPolicy: 'Never' }) },
+        }),
+      );
+      await sh('kubectl -n bank wait --for=condition=Complete job/once --timeout=200s');
+      assert.equal(await sh('kubectl -n bank logs job/once -c first'), 'answer to /init\n');
+    });
+
+    test("kubectl's answer and an event say why a pod is refused or left out", async () => {
+      assert.match(await tryPod('store', { hostNetwork: true }), /^Warning: .*hostNetwork.*\n$/);
+      assert.match(
+        await tryPod('store', {}, { annotations: { 'sigil/exclude-inbound-ports': 'http' } }),
+        /denied.*must be ports/,
+      );
+      await apply(
+        ...workload('store/imposter', [box()], { pod: { securityContext: { runAsUser: 1337 } } }),
+        object('Pod', 'store/host', podSpec([box('sleep 9999')], { hostNetwork: true })),
+      );
+      await eventsSay('store', /FailedCreate .*runs as user 1337/);
+      await eventsSay('store', /MeshLeftOut +pod\/host .*hostNetwork/);
+      await sh('kubectl -n store delete deployment/imposter pod/host --wait=false');
+    });
+
+    test('without the webhook only labelled namespaces wait, k8s check says so, and it comes back with its CA', async () => {
+      const check = () =>
+        sigil.server('k8s', 'check', '-config', '/etc/sigil/server.conf', '-expandEnv');
+      const ca = () => sh('kubectl -n sigil get secret sigil-webhook -o jsonpath={.data}');
+      const kept = await ca();
+      assert.match(await check(), /ok +an answer of the webhook/);
+      await sh(
+        'kubectl -n sigil scale deployment sigil-webhook --replicas=0; kubectl label namespace kube-system sigil sigil/mesh=strict',
+      );
+      try {
+        await gone('sigil', 'app.kubernetes.io/name=sigil-webhook');
+        assert.match(await tryPod('store', {}), /failed calling webhook/);
+        for (const at of ['twin', 'kube-system', 'sigil'])
+          assert.equal(await tryPod(at, { serviceAccountName: 'default' }), '');
+        await assert.rejects(check(), { stdout: /missing +an answer of the webhook/ });
+      } finally {
+        await sh(
+          'kubectl -n sigil scale deployment sigil-webhook --replicas=2; kubectl label namespace kube-system sigil sigil/mesh-',
+        );
+      }
+      await says(() => tryPod('base', {}), /^sigil-proxy$/);
+      assert.equal(await ca(), kept);
+    });
+
+    test('a pod without rules does not start; without an agent a permissive one starts, and a strict one waits and says why', async () => {
+      const placeAgents = (selector: string) =>
+        sh(
+          `kubectl -n sigil patch daemonset sigil-agent -p '{"spec":{"template":{"spec":{"nodeSelector":${selector}}},"updateStrategy":{"type":"OnDelete"}}}'`,
+        );
+      const agent = await sh(
+        'kubectl -n sigil get pod -o name -l app.kubernetes.io/name=sigil-agent --field-selector spec.nodeName=n2',
+      );
+      // On n1 the runtime now uses a configuration into which nothing can be chained.
+      await sh(
+        `cd /etc/cni/net.d; jq '{cniVersion, name} + .plugins[0]' 10-bridge.conflist >bare; mv bare 00-bare.conf`,
+      );
+      await placeAgents('{"kubernetes.io/hostname":"n1"}');
+      try {
+        await sh(`kubectl -n sigil wait --timeout=200s --for=delete ${agent}`);
+        const places = { 'base/early': 'n2', 'bank/early': 'n2', 'bank/bare': 'n1' };
+        await apply(
+          ...Object.entries(places).map(([key, nodeName]) =>
+            object('Pod', key, podSpec([box()], { nodeName })),
+          ),
+        );
+        await podIsReady('base', 'early');
+        assert.match(await get('base', 'early', 'orders.twin'), /answer/);
+        await eventsSay('bank', /MeshWaiting +pod\/early .*the agent of node n2/);
+        await eventsSay('bank', /MeshWaiting +pod\/bare .*the rules are missing/);
+        assert.deepEqual(
+          [await phaseOf('bank', 'early'), await phaseOf('bank', 'bare')],
+          ['Pending', 'Pending'],
+        );
+      } finally {
+        await sh('rm /etc/cni/net.d/00-bare.conf; kubectl -n bank delete pod bare --wait=false');
+        await placeAgents('null');
+      }
+      await podIsReady('bank', 'early');
+      await says(() => get('base', 'early', 'ledger.bank'), /answer/);
+    });
+
+    test('without the server calls go on, a known account gets a new pod, and identities last for more than an hour', async (t) => {
+      await underLoad(t, async () => {
+        await sh('kubectl -n sigil scale statefulset sigil-server --replicas=0');
+        try {
+          await gone('sigil', 'app.kubernetes.io/name=sigil-server');
+          const { horizons } = JSON.parse(await sigil.agent('status', '-output', 'json')) as {
+            horizons: { identity_lost_at: string }[];
+          };
+          // Of which half is left when it is renewed.
+          assert.ok(
+            Date.parse(horizons[0]?.identity_lost_at ?? '') - Date.now() > 3 * 3_600_000,
+            JSON.stringify(horizons),
+          );
+          const endMs = performance.now() + outageMs;
+          await eventually('the outage is over', () => when(performance.now() >= endMs), {
+            deadlineMs: outageMs + 5_000,
+            everyMs: 1_000,
+          });
+          await apply(object('Pod', 'bank/late', podSpec([box()], { nodeName: 'n2' })));
+          await podIsReady('bank', 'late');
+          assert.match(await get('bank', 'late', 'ledger'), /answer/);
+        } finally {
+          await sh('kubectl -n sigil scale statefulset sigil-server --replicas=1');
+        }
+        await ready('sigil', 'statefulset/sigil-server');
+      });
+    });
+
+    test('no request fails in an upgrade of server, agents, webhook and plugin, and old sidecars talk to new ones', async (t) => {
+      const ours = async () =>
+        (
+          await sh(`kubectl -n sigil get pod -o jsonpath='{.items[*].spec.containers[0].image}'`)
+        ).split(' ');
+      await underLoad(t, async () => {
+        const envoy = ['registry=localhost', 'repository=envoy', 'tag=test', 'digest='].map(
+          (one) => `mesh.proxy.image.${one}`,
+        );
+        await sh(
+          `helm upgrade sigil manifests/chart -n sigil --set image.registry=localhost,image.tag=test,${envoy.join()} --force-conflicts --wait --timeout 10m`,
+        );
+        await eventually(
+          'the old pods are gone',
+          async () => when(!(await ours()).join().includes('sigil.invalid')),
+          { everyMs: 1_000 },
+        );
+        await roll('orders');
+      });
+      const images = ['web', 'orders'].map((app) =>
+        sigil.podOf('store', `app=${app}`, '.spec.initContainers[1].image'),
+      );
+      assert.match((await Promise.all(images)).join(), /envoyproxy.*,localhost\/envoy:test$/);
+    });
+
+    test('no request fails while the CA is replaced and revoked, both applications roll, and 50 pods come and go', async (t) => {
+      const authority = async (...words: string[]) =>
+        JSON.parse(
+          await sigil.server('localauthority', 'x509', ...words, '-output', 'json'),
+        ) as Record<string, { authority_id: string }>;
+      const serials = () =>
+        Promise.all(
+          ['web', 'orders'].map((app) =>
+            sh(`kubectl -n store exec deployment/${app} -- node -e '
+        http.get({ socketPath: "\\0sigil-proxy", path: "/certs" }, async (answer) =>
+          console.log((await require("stream/consumers").json(answer)).certificates[0].cert_chain[0].serial_number))'`),
+          ),
+        );
+      await underLoad(t, async () => {
+        const [old, held] = [(await authority('show'))['active']!.authority_id, await serials()];
+        await authority(
+          'activate',
+          '-authorityID',
+          (await authority('prepare'))['prepared_authority']!.authority_id,
+        );
+        await authority('taint', '-authorityID', old);
+        await eventually(
+          'both sidecars have new certificates',
+          async () => when((await serials()).every((one) => !held.includes(one))),
+          { everyMs: 2_000, deadlineMs: 120_000 },
+        );
+        await authority('revoke', '-authorityID', old);
+        await roll('web orders');
+        await apply(
+          ...workload('bank/crowd', [box()], {
+            replicas: 50,
+            annotations: { 'sigil/proxy-cpu': '5m' },
+          }),
+        );
+        await ready('bank', 'statefulset/crowd');
+        await says(() => get('bank', 'peers-0', 'crowd-49.crowd'), /crowd-49/);
+        await sh('kubectl -n bank delete statefulset crowd --cascade=foreground');
+      });
+      await prove('store/web', 'store/orders');
+    });
+  },
+);

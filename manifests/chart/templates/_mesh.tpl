@@ -1,0 +1,20 @@
+{{/* Not empty when this cluster has a mesh. Its table comes from the registration of a server of Sigil. */}}
+{{- define "sigil.hasMesh" }}
+{{- with .Values }}{{ if and .mesh.enabled .registration.enabled (or .server.enabled .server.remoteAccess) }}true{{ end }}{{ end }}
+{{- end }}
+
+{{/* The installer of the CNI plugin runs in the pod of the socket driver. */}}
+{{- define "sigil.hasCni" }}
+{{- if and (include "sigil.hasMesh" .) .Values.mesh.cni.enabled .Values.csiDriver.enabled (not .Values.openshift) }}true{{ end }}
+{{- end }}
+
+{{- define "sigil.cniFolders" }}
+{{- $version := .Capabilities.KubeVersion.GitVersion }}
+{{- $folders := list "/opt/cni/bin" "/etc/cni/net.d" }}
+{{- if contains "-gke" $version }}{{ $folders = list "/home/kubernetes/bin" "/etc/cni/net.d" }}{{ end }}
+{{- if contains "+k3s" $version }}{{ $folders = list "/var/lib/rancher/k3s/data/cni" "/var/lib/rancher/k3s/agent/etc/cni/net.d" }}{{ end -}}
+- name: cni-bin
+  hostPath: { path: {{ .Values.mesh.cni.binDir | default (first $folders) }}, type: DirectoryOrCreate }
+- name: cni-conf
+  hostPath: { path: {{ .Values.mesh.cni.confDir | default (last $folders) }}, type: DirectoryOrCreate }
+{{- end }}

@@ -1,0 +1,64 @@
+{{- if include "sigil.hasMesh" . }}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: sigil-webhook
+  {{- include "sigil.namespaced" . | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: sigil-webhook
+  {{- include "sigil.labels" . | nindent 2 }}
+rules:
+  - { apiGroups: [''], resources: [namespaces], verbs: [get] }
+  - { apiGroups: [''], resources: [nodes], verbs: [list, watch] }
+  - { apiGroups: [admissionregistration.k8s.io], resources: [mutatingwebhookconfigurations], resourceNames: [sigil-webhook], verbs: [get, patch] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: sigil-webhook
+  {{- include "sigil.labels" . | nindent 2 }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: sigil-webhook }
+subjects:
+  - { kind: ServiceAccount, name: sigil-webhook, namespace: {{ quote .Release.Namespace }} }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: sigil-webhook
+  {{- include "sigil.namespaced" . | nindent 2 }}
+rules:
+  - { apiGroups: [''], resources: [secrets], resourceNames: [sigil-webhook], verbs: [get, patch] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: sigil-webhook
+  {{- include "sigil.namespaced" . | nindent 2 }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: sigil-webhook }
+subjects:
+  - { kind: ServiceAccount, name: sigil-webhook, namespace: {{ quote .Release.Namespace }} }
+---
+# The server makes the table from Services. The rest is for `k8s check`.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: sigil-mesh
+  {{- include "sigil.labels" . | nindent 2 }}
+rules:
+  - { apiGroups: [''], resources: [services], verbs: [list, watch] }
+  - { apiGroups: [admissionregistration.k8s.io], resources: [mutatingwebhookconfigurations], resourceNames: [sigil-webhook], verbs: [get] }
+  - { apiGroups: [''], resources: [services/proxy], resourceNames: ['https:sigil-webhook:443'], verbs: [get] }
+  - { apiGroups: [''], resources: [configmaps], resourceNames: [cilium-config], verbs: [get] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: sigil-mesh
+  {{- include "sigil.labels" . | nindent 2 }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: sigil-mesh }
+subjects:
+  - { kind: ServiceAccount, name: sigil-server, namespace: {{ quote .Release.Namespace }} }
+{{- end }}
