@@ -84,6 +84,8 @@ function handshake(socket: Socket, options: ServerVerification): Promise<TLSSock
     minVersion: 'TLSv1.2',
     // Verified by `verifyServer` before a byte is sent: SPIFFE knows no host names.
     rejectUnauthorized: false,
+    // Without a list Node parses and keeps all public roots, which takes 1 MiB.
+    ca: [],
     ...(isIP(host) === 0 && { servername: host }),
     ...(own !== undefined && { cert: own.chainPem, key: own.keyPem }),
   });
