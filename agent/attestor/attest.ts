@@ -2,7 +2,7 @@ import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Channel, ClientStream } from '../../common/rpc/contract.ts';
 import { agentCalls } from '../../common/rpc/services/agent-calls.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
-import type { spire } from '../../proto/gen/spire-api.js';
+import type { spire } from '../../proto/gen/spire-agent-api.js';
 import { getBundle } from '../client/server-client.ts';
 import type { NodeAttestor, NodeAttestorSession } from './node-attestor.ts';
 

@@ -2,7 +2,7 @@ import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import { parseTrustDomain } from '../../common/spiffe/trust-domain.ts';
 import { parseCertificate } from '../../common/x509/certificate.ts';
-import type { spire } from '../../proto/gen/spire-api.js';
+import type { spire } from '../../proto/gen/spire-agent-api.js';
 
 /** Reads a bundle as the server sent it. Throws when a certificate or key in it is malformed. */
 export function bundleFromProto(message: spire.api.types.Bundle): Bundle {

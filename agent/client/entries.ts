@@ -3,7 +3,7 @@ import type { Logger } from '../../common/log/logger.ts';
 import type { Channel, ClientStream } from '../../common/rpc/contract.ts';
 import { agentCalls } from '../../common/rpc/services/agent-calls.ts';
 import type { RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
-import type { spire } from '../../proto/gen/spire-api.js';
+import type { spire } from '../../proto/gen/spire-agent-api.js';
 import type { EntryChanges } from '../manager/cache.ts';
 import type { KnownEntries } from '../manager/sync.ts';
 import { entryFromProto, sameEntry } from './entry-mapping.ts';

@@ -3,7 +3,7 @@ import type { RegistrationEntry } from '../../common/spiffe/registration-entry.t
 import { canonicalSelectors, checkSelector, selectorText } from '../../common/spiffe/selector.ts';
 import { parseSpiffeId, spiffeIdFrom, type SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import { checkTrustDomainName, parseTrustDomain } from '../../common/spiffe/trust-domain.ts';
-import type { spire } from '../../proto/gen/spire-api.js';
+import type { spire } from '../../proto/gen/spire-agent-api.js';
 
 /** Reads an entry as the server sent it. Throws when it has no ID, SPIFFE ID or usable selectors. */
 export function entryFromProto(message: spire.api.types.Entry): RegistrationEntry {

@@ -7,7 +7,7 @@ import type { IdentityView } from '../../common/spiffe/identity-view.ts';
 import { parseSpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import { parseTrustDomain } from '../../common/spiffe/trust-domain.ts';
 import { noMetrics } from '../../common/telemetry/metrics.ts';
-import { spire } from '../../proto/gen/spire-api.js';
+import { spire } from '../../proto/gen/spire-agent-api.js';
 import { FakeClock, settle } from '../../testkit/fake-clock.ts';
 import { entryOf } from '../../testkit/registration.ts';
 import { createTestCa } from '../../testkit/test-ca.ts';
