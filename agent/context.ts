@@ -6,6 +6,7 @@ import { noMetrics, type Metrics } from '../common/telemetry/metrics.ts';
 import type { PreparedPlugins } from './catalog/catalog.ts';
 import type { AgentConfig } from './config.ts';
 import { realEdges, type AgentEdges } from './edges.ts';
+import { Incidents } from './heartbeat/incidents.ts';
 import { SpireMetrics } from './telemetry/spire-metrics.ts';
 
 /** What the process gives to an agent. */
@@ -30,6 +31,7 @@ export interface AgentContext extends AgentHost {
   readonly config: AgentConfig;
   readonly lifecycle: Lifecycle;
   readonly edges: AgentEdges;
+  readonly incidents: Incidents;
   readonly spire: SpireMetrics;
   /** Where the node's /proc is mounted. */
   readonly procPath: string;
@@ -43,12 +45,16 @@ export function createContext(
   host: AgentHost,
   lifecycle: Lifecycle,
 ): AgentContext {
-  const { clock, edges = realEdges, env, log, version } = host;
+  const { clock, edges = realEdges, env, version } = host;
+  const incidents = new Incidents(clock);
+  const log = incidents.watch(host.log);
   const { signal } = lifecycle;
   const metrics = config.telemetry.SpireMetricNames ? host.metrics : noMetrics;
   const failed = (error: unknown) => log.error('Agent loop ended unexpectedly', { error });
   return {
     ...host,
+    log,
+    incidents,
     config,
     lifecycle,
     edges,

@@ -7,11 +7,13 @@ import type { ServerClient } from '../client/server-client.ts';
 import type { AgentConfig } from '../config.ts';
 import type { Manager } from '../manager/manager.ts';
 import { Heartbeat } from './heartbeat.ts';
+import type { Incidents } from './incidents.ts';
 import { reportFacts } from './report-facts.ts';
 import { endpointAt, reportSender } from './send-report.ts';
 
 interface HeartbeatParts {
   readonly client: ServerClient;
+  readonly incidents: Incidents;
   readonly manager: Manager;
   readonly plugins: AgentPlugins;
   readonly streams: StreamRegistry;
@@ -23,7 +25,7 @@ interface HeartbeatParts {
 /** The loop that reports to the server how this agent is. */
 export function createHeartbeat(
   { server, trustDomain }: Pick<AgentConfig, 'server' | 'trustDomain'>,
-  { client, clock, log, manager, plugins, streams, version }: HeartbeatParts,
+  { client, clock, incidents, log, manager, plugins, streams, version }: HeartbeatParts,
 ): Heartbeat {
   return new Heartbeat({
     issue: async (signal) => {
@@ -41,6 +43,7 @@ export function createHeartbeat(
         workload_attestors: plugins.workloadAttestors.map(({ name }) => name).join(' '),
       },
       streams,
+      incidents,
       used: () => manager.outageFacts().used,
     }),
     clock,

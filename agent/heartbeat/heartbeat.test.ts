@@ -77,6 +77,23 @@ test('after a connection a heartbeat and the evidence go out, then heartbeats al
   assert.equal(server.issued, 1);
 });
 
+test('an event goes out within a second, the next ones together, and none cuts a backoff short', async (t) => {
+  const { after, happen, heartbeat, server } = setUp(t);
+  const raise = (n: number) => {
+    happen({ n });
+    heartbeat.happened();
+    return after(1_000);
+  };
+  heartbeat.connected();
+  await after(1_000);
+  assert.equal((await raise(1)).at(-1), 't1 /v1/events {"events":[{"n":1}]}');
+  assert.deepEqual([await raise(2), await raise(3)], [[], []]);
+  assert.equal((await after(3_000)).at(-1), 't1 /v1/events {"events":[{"n":2},{"n":3}]}');
+  server.status = 503;
+  await after(30 * minuteMs);
+  assert.deepEqual(await raise(4), []);
+});
+
 test('an event is told once, and again when telling failed', async (t) => {
   const { after, happen, heartbeat, server } = setUp(t);
   heartbeat.connected();

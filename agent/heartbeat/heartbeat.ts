@@ -56,6 +56,8 @@ const retryPolicy = { initialMs: 2_000, maxMs: 300_000 };
 const forEverMs = 2 ** 40;
 /** After a restart of the server all its agents come back; their reports spread over this time. */
 const spreadMs = 1_000;
+/** Keeps a flood of events below the server's limit of one request a second. */
+const eventSpacingMs = 5_000;
 
 /**
  * Reports the agent's status to the server at intervals. A failure here never affects the agent.
@@ -71,6 +73,8 @@ export class Heartbeat {
   /** The server takes no reports. */
   #isUnserved = false;
   #connections = 0;
+  #isEventDue = false;
+  #nextEventMs = -Infinity;
 
   constructor(options: HeartbeatOptions) {
     this.#options = options;
@@ -93,6 +97,18 @@ export class Heartbeat {
   reconnected(): void {
     this.#connections++;
     if (this.#isUnserved) this.#alarm.ring();
+  }
+
+  /** There is an event: reports now, unless the server takes no reports or is being waited for. */
+  happened(): void {
+    if (this.#isEventDue || this.#held === undefined) return;
+    const { clock } = this.#options;
+    this.#isEventDue = true;
+    clock.after(Math.max(0, this.#nextEventMs - clock.monotonic()), () => {
+      this.#isEventDue = false;
+      this.#nextEventMs = clock.monotonic() + eventSpacingMs;
+      if (!this.#isFailing && !this.#isUnserved) this.#alarm.ring();
+    });
   }
 
   /** Runs until the signal is aborted. */

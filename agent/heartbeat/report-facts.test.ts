@@ -49,6 +49,7 @@ function factsOf(streams: readonly StreamRecord[], expiries: readonly number[] =
   return reportFacts({
     version: '1.0',
     evidence: { kernel: '6.1', noise: `a\n${'x'.repeat(400)}` },
+    incidents: { untold: () => [], told: () => undefined },
     streams: { list: () => streams },
     used: () => expiries.map((notAfterMs) => ({ entryId: 'e', spiffeId, notAfterMs })),
   });

@@ -1,37 +1,40 @@
 import type { StreamRecord } from '../../sds/registry.ts';
 import type { UsedSvid } from '../operator/outage-horizon.ts';
 import type { ReportFacts } from './heartbeat.ts';
+import type { AgentEvent, Incidents } from './incidents.ts';
 
 interface ReportSources {
   readonly version: string;
   /** What the agent says of itself and its node. */
   readonly evidence: Readonly<Record<string, string>>;
+  readonly incidents: Pick<Incidents, 'untold' | 'told'>;
   readonly streams: { list(): readonly StreamRecord[] };
   /** The X509-SVIDs that workloads use now. */
   readonly used: () => Iterable<UsedSvid>;
 }
 
-interface NackEvent {
-  readonly at_ms: number;
-  readonly kind: 'nack';
-  readonly text: string;
-}
-
-/** What an agent reports: counts, expiries, and what its Envoys refused. Never a key or a token. */
+/** What an agent reports: counts, expiries, failures, and what its Envoys refused. Never a key or a token. */
 export function reportFacts(sources: ReportSources): ReportFacts {
   let toldUntilMs = 0;
   return {
     heartbeat: () => heartbeatOf(sources),
     evidence: () => clean(sources.evidence),
-    newEvents: () =>
-      sources.streams
+    newEvents() {
+      const failures = sources.incidents
+        .untold()
+        .map((event) => ({ ...event, text: printable(event.text, 512) }));
+      const nacks = sources.streams
         .list()
         .flatMap(nackOf)
         .filter(({ at_ms: at }) => at > toldUntilMs)
-        .toSorted((a, b) => a.at_ms - b.at_ms)
-        .slice(-mostEvents),
-    told: (events) => {
-      toldUntilMs = Math.max(toldUntilMs, ...(events as readonly NackEvent[]).map((e) => e.at_ms));
+        .sort(byTime);
+      return [...nacks, ...failures].slice(-mostEvents).sort(byTime);
+    },
+    told(events) {
+      for (const { kind, at_ms: at } of events as readonly AgentEvent[]) {
+        if (kind === 'nack') toldUntilMs = Math.max(toldUntilMs, at);
+        else sources.incidents.told(kind);
+      }
     },
   };
 }
@@ -53,7 +56,7 @@ function heartbeatOf({ streams, used, version }: ReportSources): object {
   };
 }
 
-function nackOf({ lastNack, nodeId }: StreamRecord): NackEvent[] {
+function nackOf({ lastNack, nodeId }: StreamRecord): AgentEvent[] {
   if (lastNack === undefined) return [];
   const { atMs, class: kind, names, text } = lastNack;
   const what = `${nodeId || '(unnamed)'} refused ${names.join(', ')} (${kind}): ${text}`;
@@ -71,4 +74,5 @@ function printable(text: string, longest: number): string {
   return text.replace(/[\u0000-\u001f\u007f-\u009f]+/g, ' ').slice(0, longest);
 }
 
+const byTime = (a: AgentEvent, b: AgentEvent) => a.at_ms - b.at_ms;
 const mostEvents = 32;

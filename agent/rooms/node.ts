@@ -17,7 +17,7 @@ export function startNode(
   { changes, manager }: Identities,
   { serving, streams }: Workloads,
 ): void {
-  const { clock, config, log, run, version } = context;
+  const { clock, config, incidents, log, run, version } = context;
   const { client } = server;
   const serverWatch = new ServerWatch({
     watch: (onNotice, signal) => client.watchChanges(onNotice, signal),
@@ -32,12 +32,14 @@ export function startNode(
   const heartbeat = createHeartbeat(config, {
     client,
     clock,
+    incidents,
     log,
     manager,
     plugins,
     streams,
     version,
   });
+  incidents.on('happened', () => heartbeat.happened());
   for (const part of [serverWatch, heartbeat]) {
     server.on('connected', () => part.connected());
     server.on('dialled', () => part.reconnected());

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { RunningAgent } from '../harness/agent.ts';
+import { RunningAgent, startAgent } from '../harness/agent.ts';
 import { freePort } from '../harness/free-port.ts';
 import { eventually } from '../harness/poll.ts';
 import { startServer, type RunningServer } from '../harness/server.ts';
@@ -11,6 +11,7 @@ interface Status {
   readonly spiffe_id: string;
   readonly version: string;
   readonly last_heartbeat_at_ms: string;
+  readonly events: readonly { readonly kind: string }[];
   readonly silent: boolean;
   readonly evidence: Readonly<Record<string, string>>;
 }
@@ -74,6 +75,23 @@ test('agents of one cluster token report, and an evicted one is refused at once'
     assert.equal(agents[0]!.process.output.includes(token.slice(-20)), false);
     assert.equal(server.process.output.includes(token.slice(-20)), false);
     assert.equal(server.process.output.includes('canary-pepper'), false);
+  });
+});
+
+test('a failure reaches the server long before the next heartbeat', async () => {
+  await inWorkspace(async (workspace) => {
+    const server = await startFleetServer(workspace, (await fleetBlock()).replace('1s', '20m'));
+    const file = workspace.path('docker.conf');
+    writeFileSync(file, `docker_socket_path = "unix://${workspace.path('none')}"`);
+    const agent = await startAgent(workspace, server, {
+      plugins: [`WorkloadAttestor "docker" { plugin_data_file = "${file}" }`],
+    });
+    await reporting(server, 1);
+    writeFileSync(file, 'misspelt = true');
+    agent.process.kill('SIGUSR1');
+    await eventually('the event has come', async () =>
+      (await statuses(server))[0]?.events.find(({ kind }) => kind === 'plugin_failed'),
+    );
   });
 });
 
