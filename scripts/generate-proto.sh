@@ -11,6 +11,7 @@ generate() {
   module "$out" spire-api proto $(cd proto && find spire/api -name '*.proto' | LC_ALL=C sort)
   agent_module "$out"
   module "$out" workload-api proto spiffe/workload/workload.proto
+  module "$out" broker-api proto spiffe/broker/api.proto
   module "$out" envoy-sds "$out/trimmed,proto" $(cd "$out/trimmed" && find envoy -name '*.proto' | LC_ALL=C sort)
   module "$out" rpc-status proto google/rpc/status.proto spire/api/types/status.proto
   module "$out" grpc-health proto grpc/health/v1/health.proto

@@ -15,8 +15,14 @@ import { HandshakeBudget } from './handshake-budget.ts';
 import { holdConnections } from './hold-connections.ts';
 import { awaitPreface } from './preface.ts';
 import type { CallObserver, ServedCall } from './served-call.ts';
-import { boundAddress, listenOnTls, type TlsListenOptions } from './tls-listener.ts';
-import { listenOnUnixSocket, type UnixListenOptions } from './unix-listener.ts';
+import {
+  boundAddress,
+  listenOnTls,
+  listenOnUnixTls,
+  type TlsIdentities,
+  type TlsListenOptions,
+} from './tls-listener.ts';
+import { listenOnUnixSocket, type SocketFile, type UnixListenOptions } from './unix-listener.ts';
 import { UnreadAnswers } from './unread-answers.ts';
 
 export interface RpcServerOptions {
@@ -35,6 +41,8 @@ export interface RpcServerOptions {
 export interface RpcServer {
   /** Throws SOCKET_IN_USE when a live process serves the path, else removes what was left over. */
   listenUnix(options: UnixListenOptions): Promise<void>;
+  /** As `listenUnix`, but peers are known by their certificates. */
+  listenUnixTls(options: TlsIdentities & SocketFile): Promise<void>;
   /** Resolves with where it listens. Throws UNAVAILABLE. */
   listenTls(options: TlsListenOptions): Promise<{ readonly host: string; readonly port: number }>;
   /**
@@ -121,14 +129,19 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
     });
   };
 
+  const { tlsHandshakeMs: handshakeMs, strangerMs } = limits;
+  const time = { clock: options.clock, handshakeMs, strangerMs };
   return {
     async listenUnix(unix) {
       listeners.push(await listenOnUnixSocket(unix, connections, transport('unix', 0)));
     },
+    async listenUnixTls(tls) {
+      listeners.push(
+        await listenOnUnixTls(tls, connections, time, transport('tls', threeMinutesMs)),
+      );
+    },
     async listenTls(tls) {
       const serve = transport('tls', tls.maxConnectionAgeMs ?? threeMinutesMs);
-      const { tlsHandshakeMs: handshakeMs, strangerMs } = limits;
-      const time = { clock: options.clock, handshakeMs, strangerMs };
       const gate = new HandshakeBudget(limits, options.clock);
       const listener = await listenOnTls(tls, connections, time, gate, serve);
       listeners.push(listener);

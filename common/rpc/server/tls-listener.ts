@@ -12,6 +12,7 @@ import { ConnectionRefused, type Connection, type Connections } from './connecti
 import type { PeerIdentity } from '../contract.ts';
 import { presentedChain } from '../presented-chain.ts';
 import { hostAndPort } from '../../text/host-port.ts';
+import { bindSocketFile, type SocketFile } from './unix-listener.ts';
 
 /** A certificate chain, leaf first, with its key (PKCS#8). Return the same object until it is rotated. */
 export interface TlsCredentials {
@@ -22,13 +23,16 @@ export interface TlsCredentials {
 /** Checks the chain that a client presented, leaf first, by the SPIFFE rules; throws when it is no good. */
 export type VerifyClient = (chainDer: readonly Uint8Array[]) => PeerIdentity;
 
-export interface TlsListenOptions {
-  readonly host: string;
-  /** 0 for any free one. */
-  readonly port: number;
+export interface TlsIdentities {
   /** Asked at each handshake. */
   readonly credentials: () => TlsCredentials;
   readonly verifyClient: VerifyClient;
+}
+
+export interface TlsListenOptions extends TlsIdentities {
+  readonly host: string;
+  /** 0 for any free one. */
+  readonly port: number;
   /**
    * Clients are asked to dial again after about this time, so that they spread over new servers;
    * 3 minutes unless told otherwise, as SPIRE does.
@@ -78,6 +82,23 @@ export async function listenOnTls(
   return server;
 }
 
+/** The same on a Unix socket. Its connections have no addresses to tell them apart, so each gets a TLS server. */
+export function listenOnUnixTls(
+  options: TlsIdentities & SocketFile,
+  connections: Connections,
+  time: Patience,
+  serve: (socket: Socket) => void,
+): Promise<Server> {
+  const server = createServer((raw) => {
+    try {
+      createHandshakes(options, connections, time, serve).start(raw, connections.add(raw));
+    } catch (error) {
+      connections.refuse(raw, 'tls', error);
+    }
+  });
+  return bindSocketFile(server, options);
+}
+
 /** A connection whose handshake is under way. */
 interface Pending extends Connection {
   readonly address: string;
@@ -89,7 +110,7 @@ interface Pending extends Connection {
 
 /** Runs TLS handshakes on sockets that a plain server accepted, so that we own each of them from its start. */
 function createHandshakes(
-  options: TlsListenOptions,
+  options: TlsIdentities,
   connections: Connections,
   { clock, handshakeMs, strangerMs }: Patience,
   serve: (socket: Socket) => void,

@@ -8,12 +8,15 @@ import type { PeerTracker } from '../../peertracker/peer-tracker.ts';
 import type { Connections } from './connections.ts';
 import { freeSocketPath } from './socket-file.ts';
 
-export interface UnixListenOptions {
+export interface SocketFile {
   readonly path: string;
   /** Of the socket file, for instance 0o777. */
   readonly mode: number;
   /** Of the folder when it has to be made; 0o755 unless told otherwise. */
   readonly folderMode?: number;
+}
+
+export interface UnixListenOptions extends SocketFile {
   readonly trackPeers: PeerTracker;
 }
 
@@ -31,7 +34,6 @@ export async function listenOnUnixSocket(
   connections: Connections,
   serve: (socket: Socket) => void,
 ): Promise<Server> {
-  await claim(options);
   const server = createServer((socket) => {
     try {
       accept(socket, options.trackPeers, connections);
@@ -41,6 +43,12 @@ export async function listenOnUnixSocket(
     }
     serve(socket);
   });
+  return bindSocketFile(server, options);
+}
+
+/** Makes a server listen on the file. Throws as `listenOnUnixSocket` does. */
+export async function bindSocketFile(server: Server, options: SocketFile): Promise<Server> {
+  await claim(options);
   await listening(server, options);
   // After listen, or other users get EACCES.
   chmodSync(options.path, options.mode);
@@ -54,7 +62,7 @@ function accept(socket: Socket, tracker: PeerTracker, connections: Connections):
   connections.introduce(socket, peer);
 }
 
-async function claim({ path, folderMode = 0o755 }: UnixListenOptions): Promise<void> {
+async function claim({ path, folderMode = 0o755 }: SocketFile): Promise<void> {
   if (Buffer.byteLength(path) > longestPathBytes) {
     throw new SpiffeError(
       'FAILED_PRECONDITION',
@@ -74,7 +82,7 @@ async function claim({ path, folderMode = 0o755 }: UnixListenOptions): Promise<v
   await freeSocketPath(path);
 }
 
-function listening(server: Server, { path, mode }: UnixListenOptions): Promise<void> {
+function listening(server: Server, { path, mode }: SocketFile): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', (cause: NodeJS.ErrnoException) => {
       const code = cause.code === 'EADDRINUSE' ? 'SOCKET_IN_USE' : 'STORAGE_FAILED';

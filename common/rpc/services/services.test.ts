@@ -15,6 +15,7 @@ import {
   workloadAttestorService,
 } from './agent-plugins.ts';
 import { agentService } from './agent.ts';
+import { brokerService } from './broker.ts';
 import { bundleService } from './bundle.ts';
 import { delegatedIdentityService } from './delegated-identity.ts';
 import { entryService } from './entry.ts';
@@ -143,6 +144,7 @@ const services: readonly [file: string, name: string, service: Service][] = [
     identityProviderServiceName,
     identityProviderService,
   ],
+  ['spiffe/broker/api.proto', 'spiffe.broker.API', brokerService],
   ['spiffe/workload/workload.proto', 'SpiffeWorkloadAPI', workloadService],
   ['grpc/health/v1/health.proto', 'grpc.health.v1.Health', healthService],
   [
