@@ -152,7 +152,7 @@ test('the sample file of entries is one that entry apply reads', async () => {
 
 test('every key in the table of a plugin is one that its code knows', () => {
   const code = sources
-    .filter((path) => /plugins|datastore/.test(path))
+    .filter((path) => /plugins|datastore|sigstore/.test(path))
     .map(read)
     .join('\n');
   const cells = find(/^\| (`[a-z_`, ]+`) +\|/gm, globSync('docs/plugins/*.md', { cwd: root }));

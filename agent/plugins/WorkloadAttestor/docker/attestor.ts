@@ -2,6 +2,7 @@ import { SpiffeError } from '../../../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../../../common/log/logger.ts';
 import type { Selector } from '../../../../common/spiffe/selector.ts';
 import { readProcess, type ProcessSnapshot } from '../../../pods/process-cgroup.ts';
+import type { VerifyImage } from '../../../sigstore/config.ts';
 import {
   findPlaces,
   isBelow,
@@ -23,6 +24,8 @@ interface DockerAttestorOptions {
   readonly findCandidates: FindCandidates;
   /** The engine behind a cgroup path. Throws FAILED_PRECONDITION when it may not be asked. */
   readonly engineFor: (path: string) => Containers;
+  readonly verifyImage?: VerifyImage | undefined;
+  readonly imageDigests: boolean;
   readonly logLocation: boolean;
   readonly log: Logger;
 }
@@ -54,8 +57,12 @@ export class DockerAttestor {
       log.debug('The container of the process is not one of this engine', { pid });
       return [];
     }
+    const signed = (await this.#options.verifyImage?.(container.repoDigests, signal)) ?? [];
     this.#checkSame(pid, process);
-    return containerSelectors(container);
+    return [
+      ...containerSelectors(container, this.#options.imageDigests),
+      ...signed.map((value) => ({ type: 'docker', value })),
+    ];
   }
 
   /** All paths that name a container of the engine must name the same one. */

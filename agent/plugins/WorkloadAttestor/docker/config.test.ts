@@ -22,7 +22,7 @@ const refused: readonly (readonly [text: string, message: RegExp])[] = [
   ['docker_socket_path = "/var/run/docker.sock"', /docker_socket_path.*must be the unix:\/\//],
   ['docker_version = "2"', /docker_version.*must be a Docker API version/],
   ['container_id_cgroup_matchers = ["/<id>"]', /cannot both be used/],
-  ['sigstore { skipped_images = [] }', /sigstore.*not supported yet: image signatures/],
+  ['sigstore { skiped_images = [] }', /sigstore.*skiped_images/],
   ...['%s', '/a', '/%d/%d', '/%d%', '/%%d', '/%x%d'].map(
     (template) =>
       [

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { rawBlock } from '../../../../common/config/schema.ts';
+import { sigstoreConfig } from '../../../sigstore/config.ts';
 import { findApiVersion } from './api-version.ts';
 import { findMatcherFault } from './cgroup-matchers.ts';
 import { findTemplateFault } from './podman-socket.ts';
@@ -21,7 +21,7 @@ export const dockerConfig = z
     use_new_container_locator: z.boolean().default(true),
     container_id_cgroup_matchers: z.array(z.string()).default([]),
     verbose_container_locator_logs: z.boolean().default(false),
-    sigstore: rawBlock().optional(),
+    sigstore: sigstoreConfig.optional(),
     /** Adds image_digest: what registries call the image. */
     image_digest_selectors: z.boolean().default(false),
   })
@@ -42,7 +42,6 @@ interface Checked {
   readonly use_new_container_locator: boolean;
   readonly container_id_cgroup_matchers: readonly string[];
   readonly podman_socket_path_template?: string | undefined;
-  readonly sigstore?: unknown;
 }
 
 function* contradictions(config: Checked): Generator<readonly [path: string, message: string]> {
@@ -66,9 +65,6 @@ function* contradictions(config: Checked): Generator<readonly [path: string, mes
         `invalid podman_socket_path_template: ${JSON.stringify(template)}: ${fault}`,
       ];
     }
-  }
-  if (config.sigstore !== undefined) {
-    yield ['sigstore', 'is not supported yet: image signatures are not verified'];
   }
 }
 

@@ -2,7 +2,7 @@ import { formatDuration } from '../../../../common/config/duration.ts';
 import type { Clock } from '../../../../common/clock/clock.ts';
 import { hasCode, messageOf } from '../../../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../../../common/log/logger.ts';
-import { parseContainer, parseImageDigests, parseImageId, type Container } from './container.ts';
+import { parseContainer, parseImageId, parseRepoDigests, type Container } from './container.ts';
 
 /** The questions for one engine; undefined answers mean that there is no such thing. */
 interface Engine {
@@ -118,7 +118,7 @@ export class ContainerDirectory {
     const name = container.imageId ?? container.image;
     if (!this.#options.imageDigests || name === '') return container;
     const answer = await this.#options.engine.inspectImage(name);
-    return { ...container, imageDigests: parseImageDigests(answer) };
+    return { ...container, repoDigests: parseRepoDigests(answer) };
   }
 
   #remember(container: Container): void {

@@ -10,7 +10,7 @@ export interface Container {
   /** The image itself: a tag that moved on changes nothing. Undefined when the engine hides it. */
   readonly imageId: string | undefined;
   /** What registries call the image; only where they are asked for. */
-  readonly imageDigests: readonly string[];
+  readonly repoDigests: readonly string[];
   readonly labels: readonly (readonly [key: string, value: string])[];
   readonly env: readonly string[];
   /** Its first process; 0 while it does not run. */
@@ -50,7 +50,7 @@ export function parseContainer(answer: unknown, id: string): Container {
     id,
     image: Config.Image,
     imageId: imageIdPattern.test(Image) ? Image : undefined,
-    imageDigests: [],
+    repoDigests: [],
     labels: Object.entries(Config.Labels ?? {}),
     env: Config.Env ?? [],
     initPid: State.Pid,
@@ -66,21 +66,26 @@ export function parseImageId(answer: unknown): string | undefined {
 
 const repositories = z.object({ RepoDigests: z.array(z.string()).nullish() });
 
-/** The digests of an inspected image, without the names of the registries that it came from or went to. */
-export function parseImageDigests(answer: unknown): readonly string[] {
-  const names = repositories.safeParse(answer).data?.RepoDigests ?? [];
-  return [...new Set(names.flatMap((name) => /@(sha256:[0-9a-f]{64})$/.exec(name)?.[1] ?? []))];
+/** The `repository@digest` of an inspected image in each registry that it came from or went to. */
+export function parseRepoDigests(answer: unknown): readonly string[] {
+  return repositories.safeParse(answer).data?.RepoDigests ?? [];
 }
 
 /** SPIRE's selectors of type `docker`, and `image_digest`; an image without an ID has no `image_config_digest`. */
-export function containerSelectors(container: Container): readonly Selector[] {
-  const { labels, env, image, imageId, imageDigests } = container;
+export function containerSelectors(
+  container: Container,
+  withDigests: boolean,
+): readonly Selector[] {
+  const { labels, env, image, imageId, repoDigests } = container;
+  const digests = new Set(
+    repoDigests.flatMap((name) => /@(sha256:[0-9a-f]{64})$/.exec(name)?.[1] ?? []),
+  );
   const values = [
     ...labels.map(([key, value]) => `label:${key}:${value}`),
     ...env.map((variable) => `env:${variable}`),
     ...(image === '' ? [] : [`image_id:${image}`]),
     ...(imageId === undefined ? [] : [`image_config_digest:${imageId}`]),
-    ...imageDigests.map((digest) => `image_digest:${digest}`),
+    ...(withDigests ? [...digests] : []).map((digest) => `image_digest:${digest}`),
   ];
   return values.map((value) => ({ type: 'docker', value }));
 }

@@ -47,9 +47,9 @@ function attestorWith(config: object) {
     clock: systemClock,
     log: silentLogger,
     signal: agent.signal,
-  }) as { attest(pid: number, signal: AbortSignal): Promise<readonly { value: string }[]> };
+  });
   return async (pid: number) => {
-    const selectors = await attestor.attest(pid, agent.signal);
+    const selectors = await (await attestor).attest(pid, agent.signal);
     return selectors.map(({ value }) => value);
   };
 }
@@ -259,9 +259,8 @@ test('an engine that answers with another container is not believed', async () =
 
 test('a process that ended while the engine was asked is refused', async () => {
   machine([`0::/docker/${c1}`]);
-  engine.faults.push('reset');
+  engine.onRequest = () => proc.put(caller, { cgroup: `0::/docker/${c1}`, startTime: 9 });
   const attesting = attest(caller);
-  proc.put(caller, { cgroup: `0::/docker/${c1}`, startTime: 9 });
   await assert.rejects(attesting, rejection('ATTESTATION_FAILED', /process 10 ended or was moved/));
   proc.exit(caller);
   await assert.rejects(attest(caller), rejection('ATTESTATION_FAILED', /process 10 is gone/));

@@ -26,12 +26,19 @@ export const docker = definePlugin({
   type: 'WorkloadAttestor',
   name: 'docker',
   config: dockerConfig,
-  create(config: DockerConfig, host: DockerHost) {
+  async create(config: DockerConfig, host: DockerHost) {
     const engines = new Engines(config, host);
     return new DockerAttestor({
       procPath: host.procPath,
       findCandidates: locator(config),
       engineFor: (path) => engines.forPath(path),
+      verifyImage:
+        config.sigstore &&
+        (await import('../../../sigstore/image-verifier.ts')).createImageVerifier(
+          config.sigstore,
+          host.clock,
+        ),
+      imageDigests: config.image_digest_selectors,
       logLocation: config.verbose_container_locator_logs,
       log: host.log,
     });
@@ -64,7 +71,7 @@ class Engines {
     const { clock, log } = this.#host;
     const version = findApiVersion(this.#config.docker_version);
     const client = new EngineClient({ socketPath, version, clock });
-    const { image_digest_selectors: imageDigests } = this.#config;
+    const imageDigests = this.#config.image_digest_selectors || this.#config.sigstore !== undefined;
     const containers = new ContainerDirectory({ engine: client, imageDigests, clock, log });
     this.#bySocket.set(socketPath, { client, containers });
     this.#dropOldest();

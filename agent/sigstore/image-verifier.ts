@@ -1,0 +1,88 @@
+import type { Clock } from '../../common/clock/clock.ts';
+import { withDeadline } from '../../common/clock/deadline.ts';
+import { Refreshed } from '../../common/clock/refreshed.ts';
+import { messageWithCauses, SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { WebClient } from '../../common/http/web-client.ts';
+import type { SigstoreConfig, VerifyImage } from './config.ts';
+import { verifyAttestation, verifySignature } from './cosign-layer.ts';
+import { parseImageName } from './image-name.ts';
+import { Registry, type Layer } from './registry.ts';
+import { createTrust, parseIdentities } from './trust.ts';
+
+/** An image that verified is remembered, so its workloads outlast a failing registry. Throws for a bad configuration. */
+export function createImageVerifier(config: SigstoreConfig, clock: Clock): VerifyImage {
+  const trusted = createTrust(config, clock);
+  const isAllowed = parseIdentities(config.allowed_identities);
+  const images = new Map<string, Refreshed<string[]>>();
+
+  async function verify(name: string, signal: AbortSignal): Promise<string[]> {
+    const image = parseImageName(name);
+    const policy = {
+      digest: image.digest,
+      trust: await trusted(),
+      config,
+      isAllowed,
+      nowMs: clock.now(),
+    };
+    const registry = new Registry(image, config.registry_credentials, new WebClient(clock), signal);
+    const signed = await collect('signature', registry.layers('sig'), (layer) =>
+      verifySignature(layer, policy),
+    );
+    if (config.ignore_attestations) return signed;
+    return [
+      ...signed,
+      ...(await collect('attestation', registry.layers('att'), (layer) =>
+        verifyAttestation(layer, policy),
+      )),
+    ];
+  }
+
+  function remembered(name: string): Promise<string[]> {
+    const image =
+      images.get(name) ?? new Refreshed(clock, Infinity, (signal) => verify(name, signal));
+    images.delete(name);
+    const [oldest = ''] = images.set(name, image).keys();
+    if (images.size > mostImages) images.delete(oldest);
+    return image.get();
+  }
+
+  return async (names, signal) => {
+    const reasons: string[] = [];
+    for (const name of names) {
+      if (config.skipped_images.includes(name)) return [];
+      try {
+        return await withDeadline(clock, patienceMs, signal, () => remembered(name));
+      } catch (error) {
+        signal.throwIfAborted();
+        reasons.push(`${JSON.stringify(name)}: ${messageWithCauses(error)}`);
+      }
+    }
+    throw new SpiffeError(
+      'ATTESTATION_FAILED',
+      `cannot verify the image: ${reasons.join('; ') || 'it is from no registry'}`,
+    );
+  };
+}
+
+/** One good layer is enough: others may have signed the image too. */
+async function collect(
+  what: string,
+  layers: AsyncIterable<Layer>,
+  verify: (layer: Layer) => string[],
+): Promise<string[]> {
+  const values: string[] = [];
+  let cause: unknown = 'the registry has none';
+  for await (const layer of layers) {
+    try {
+      values.push(...verify(layer));
+    } catch (error) {
+      cause = error;
+    }
+  }
+  if (values.length === 0)
+    throw new SpiffeError('PERMISSION_DENIED', `no valid ${what}`, { cause });
+  return [...new Set(values)];
+}
+
+const mostImages = 1024;
+const patienceMs = 30_000;

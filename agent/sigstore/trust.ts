@@ -1,0 +1,63 @@
+import { TrustedRoot } from '@sigstore/protobuf-specs';
+import { toTrustMaterial, type TrustMaterial } from '@sigstore/verify';
+import { RE2JS } from 're2js';
+import { z } from 'zod';
+import type { Clock } from '../../common/clock/clock.ts';
+import { Refreshed } from '../../common/clock/refreshed.ts';
+import { SpiffeError, messageOf } from '../../common/errors/spiffe-error.ts';
+import { readSavedFile } from '../../common/files/saved-file.ts';
+import { parseJsonAs } from '../../common/text/json-as.ts';
+import type { SigstoreConfig } from './config.ts';
+
+/** The authorities and logs to believe: those of a file, which is read now, or daily those of a TUF repository. */
+export function createTrust(config: SigstoreConfig, clock: Clock): () => Promise<TrustMaterial> {
+  const {
+    trusted_root_path: path,
+    tuf_url: mirrorURL,
+    tuf_root_path: rootPath,
+    tuf_cache_path: cachePath,
+  } = config;
+  if (path !== '') {
+    const trust = toTrustMaterial(
+      TrustedRoot.fromJSON(
+        parseJsonAs(rootFile, readSavedFile(path), 'sigstore.trusted_root_path'),
+      ),
+    );
+    return () => Promise.resolve(trust);
+  }
+  const published = new Refreshed(clock, 86_400_000, async () => {
+    const { getTrustedRoot } = await import('@sigstore/tuf');
+    return toTrustMaterial(await getTrustedRoot({ mirrorURL, rootPath, cachePath }));
+  });
+  return () => published.get();
+}
+
+/** Without any issuer, everybody is allowed. Throws CONFIG_INVALID for a bad expression. */
+export function parseIdentities(
+  allowed: SigstoreConfig['allowed_identities'],
+): (issuer: string, subject: string) => boolean {
+  const rules = Object.entries(allowed).map(([issuer, subjects]) => ({
+    isIssuer: matcherOf(issuer),
+    subjects: subjects.map(matcherOf),
+  }));
+  return (issuer, subject) =>
+    rules.length === 0 ||
+    rules.some(
+      ({ isIssuer, subjects }) => isIssuer(issuer) && subjects.some((matches) => matches(subject)),
+    );
+}
+
+/** SPIRE 1.15: any of these characters makes the text an expression, which is not anchored. */
+function matcherOf(rule: string): (text: string) => boolean {
+  if (!/[*+?^${}[\]|()]/.test(rule)) return (text) => text === rule;
+  try {
+    const pattern = RE2JS.compile(rule);
+    return (text) => pattern.matcher(text).find();
+  } catch (cause) {
+    throw new SpiffeError('CONFIG_INVALID', `sigstore.allowed_identities: ${messageOf(cause)}`, {
+      cause,
+    });
+  }
+}
+
+const rootFile = z.looseObject({ certificateAuthorities: z.array(z.unknown()).min(1) });
