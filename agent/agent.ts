@@ -55,6 +55,10 @@ async function start(context: AgentContext): Promise<RunningAgent> {
     const { adminMethods } = await import('./endpoints/admin-methods.ts');
     sockets.admin.serve(adminMethods(context, identities, workloads, server.client));
   }
+  if (context.config.broker !== undefined) {
+    const { startBroker } = await import('./rooms/broker.ts');
+    await startBroker(context, context.config.broker, plugins, identities, workloads);
+  }
   context.run(context.spire);
 
   const { manager } = identities;

@@ -4,6 +4,7 @@ import { healthChecksSchema } from '../common/http/health.ts';
 import { defaultLimits } from '../common/rpc/limits.ts';
 import { telemetrySchema } from '../common/telemetry/telemetry-schema.ts';
 import { sdsConfigSchema } from '../sds/config.ts';
+import { brokerConfig } from './broker/config.ts';
 
 const rate = () => z.int().nonnegative().optional();
 
@@ -47,7 +48,7 @@ const experimentalSchema = z.strictObject({
   admin_named_pipe_name: refused(z.string(), 'named pipes exist on Windows only'),
   feature_flags: refused(z.array(z.string()), 'no feature flag is known'),
   ratelimit: ratelimitSchema.prefault({}),
-  broker: refused(rawBlock(), 'the SPIFFE Broker API is not served'),
+  broker: brokerConfig.optional(),
 });
 
 const agentTelemetrySchema = telemetrySchema('spire_agent').extend({

@@ -220,9 +220,14 @@ test('what breaks a rule is refused with the key and the rule', () => {
       /authorized_delegates: "spiffe:\/\/a\/b" is not a member of trust domain "example.org"/,
     ],
     [
-      'a broker',
+      'an endpoint without brokers',
       'insecure_bootstrap = true experimental { broker { socket_path = "/a" } }',
-      /experimental.broker: is not supported/,
+      /experimental.broker.brokers/,
+    ],
+    [
+      'a broker socket that workloads can see',
+      'insecure_bootstrap = true socket_path = "/a/b" experimental { broker { socket_path = "/a/c" brokers = [{ id = "spiffe://a/b" allowed_reference_types = [{ type_url = "*" }] }] } }',
+      /broker.socket_path.*must be outside/,
     ],
     [
       'post-quantum only',

@@ -11,6 +11,7 @@ import { parseTrustDomain, type TrustDomain } from '../common/spiffe/trust-domai
 import { bareHost } from '../common/text/host-port.ts';
 import type { KeyType } from '../common/x509/keys.ts';
 import { withSpireRateLimits, type SdsConfig } from '../sds/config.ts';
+import type { BrokerConfig } from './broker/config.ts';
 import { resolveBootstrap, socketOf, type Bootstrap, type Check } from './config-bootstrap.ts';
 import {
   agentFileSchema,
@@ -27,6 +28,7 @@ export interface AgentConfig extends Bootstrap {
   readonly server: { readonly host: string; readonly port: number };
   readonly socketPath: string;
   readonly adminSocketPath: string | undefined;
+  readonly broker: BrokerConfig | undefined;
   readonly serveWorkloadApi: boolean;
   readonly serveSds: boolean;
   readonly serveMesh: boolean;
@@ -131,6 +133,7 @@ function resolveConfig(
   const sockets = resolveSockets(agent, check);
   return {
     ...sockets,
+    broker: resolveBroker(agent, sockets.socketPath, check),
     dataDir: agent.data_dir ?? '.',
     trustDomain: resolveTrustDomain(agent, check),
     server: resolveServer(agent, check),
@@ -206,6 +209,17 @@ function resolveSockets(agent: AgentBlock, check: Check) {
     'cannot be in the same directory or under the same directory as the Workload API socket',
   );
   return { socketPath, adminSocketPath };
+}
+
+function resolveBroker({ experimental: { broker } }: AgentBlock, socketPath: string, check: Check) {
+  const isPublic =
+    broker?.socket_path && resolve(broker.socket_path).startsWith(dirname(socketPath) + sep);
+  check(
+    !isPublic,
+    'experimental.broker.socket_path',
+    'must be outside the directory of the Workload API socket',
+  );
+  return broker;
 }
 
 function resolveDelegates(agent: AgentBlock, check: Check): readonly SpiffeId[] {

@@ -19,6 +19,9 @@ const nodeAttestor: Swap<NodeAttestor> = (current): NodeAttestor => ({
 const workloadAttestor: Swap<WorkloadAttestor> = (current, name): WorkloadAttestor => ({
   name,
   attest: (pid, signal) => current.get().attest(pid, signal),
+  get objects() {
+    return current.get().objects;
+  },
   watch(pid, onChange) {
     let leave = current.get().watch?.(pid, onChange);
     const unswap = current.onSwap(() => {

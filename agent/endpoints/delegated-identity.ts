@@ -211,18 +211,18 @@ async function fetchJwtSvids(
 }
 
 /** Without those that no delegate gets: their holders may change the server. */
-function shareable(entries: readonly RegistrationEntry[]): readonly RegistrationEntry[] {
+export function shareable(entries: readonly RegistrationEntry[]): readonly RegistrationEntry[] {
   return entries.filter(({ admin, downstream }) => !admin && !downstream);
 }
 
-async function* mapped<T>(
+export async function* mapped<T>(
   values: AsyncIterable<T>,
   change: (value: T) => Uint8Array,
 ): AsyncGenerator<Uint8Array> {
   for await (const value of values) yield change(value);
 }
 
-async function firstOf<T>(stream: ServerStream<T, unknown>): Promise<T> {
+export async function firstOf<T>(stream: ServerStream<T, unknown>): Promise<T> {
   for await (const message of stream.messages) return message;
   throw new SpiffeError('INVALID_ARGUMENT', 'request is missing');
 }

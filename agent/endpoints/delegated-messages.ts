@@ -57,7 +57,7 @@ export function jwtSvidMessage(
   };
 }
 
-function byId(bundles: readonly Bundle[], encode: (bundle: Bundle) => Uint8Array) {
+export function byId(bundles: readonly Bundle[], encode: (bundle: Bundle) => Uint8Array) {
   const rows = bundles.map((one) => [trustDomainId(one.trustDomain), encode(one)] as const);
   return Object.fromEntries(rows.toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }

@@ -32,6 +32,8 @@ const knownKeys: Readonly<Record<string, readonly string[]>> = {
     ...'pod-init-image pod-init-image-count pod-init-image-digest pod-label'.split(' '),
     ...'pod-owner pod-owner-uid ns-label container-name container-image'.split(' '),
     'container-image-digest',
+    ...'uid resource plural group version apiVersion kind name namespace key label'.split(' '),
+    ...'owner-key owner-uid controller-key controller-uid'.split(' '),
   ],
   docker: 'label env image_id image_config_digest'.split(' '),
   k8s_psat: [

@@ -9,6 +9,7 @@ import {
   type CgroupRules,
 } from '../../../pods/cgroup.ts';
 import { readProcess, type ProcessSnapshot } from '../../../pods/process-cgroup.ts';
+import type { VerifyImage } from '../../../sigstore/config.ts';
 import type { FindNamespaceLabels } from './namespace-labels.ts';
 import { K8sExplainer, type ExplainerOptions } from './explainer.ts';
 import { matchPod, type MatchRules, type PodMatch } from './pod-match.ts';
@@ -37,6 +38,9 @@ interface K8sAttestorOptions {
   /** Undefined unless they are asked for. */
   readonly findNamespaceLabels: FindNamespaceLabels | undefined;
   readonly imageDigests: boolean;
+  readonly verifyImage?: VerifyImage | undefined;
+  /** The container is looked for only to verify its image. */
+  readonly hidesContainer?: boolean;
   readonly logLocation: boolean;
   readonly clock: Clock;
   readonly log: Logger;
@@ -96,9 +100,11 @@ export class K8sAttestor {
     }
     const waitedMs = clock.monotonic() - startedMs;
     const selectors = await this.#selectorsOf(found, either);
+    const signed =
+      (await this.#options.verifyImage?.([found.container?.imageId ?? ''], either)) ?? [];
     this.#checkSame(pid, process);
     this.#remember(pid, process, waitedMs);
-    return selectors;
+    return [...selectors, ...signed.map((value) => ({ type: 'k8s', value }))];
   }
 
   /**
@@ -177,7 +183,7 @@ export class K8sAttestor {
     const { findNamespaceLabels, imageDigests } = this.#options;
     const namespaceLabels = await findNamespaceLabels?.(pod.namespace, signal);
     return podSelectors(pod, {
-      container,
+      container: this.#options.hidesContainer ? undefined : container,
       imageDigests,
       ...(namespaceLabels !== undefined && { namespaceLabels }),
     });

@@ -1,10 +1,12 @@
 import { z } from 'zod';
-import { durationSchema, rawBlock } from '../../../../common/config/schema.ts';
+import { durationSchema } from '../../../../common/config/schema.ts';
 import { SpiffeError } from '../../../../common/errors/spiffe-error.ts';
+import { brokerId, brokerList } from '../../../broker/config.ts';
 import type { WatchedNode } from '../../../pods/api-watch-source.ts';
 import type { KubeletAuth } from '../../../pods/kubelet-credentials.ts';
 import type { KubeletEndpoint } from '../../../pods/kubelet-client.ts';
 import type { OwnPod } from '../../../pods/own-pod.ts';
+import { sigstoreConfig } from '../../../sigstore/config.ts';
 
 const port = z.int().min(0).max(65_535).default(0);
 const text = z.string().default('');
@@ -34,7 +36,7 @@ export const k8sConfig = z
     enable_namespace_labels: z.boolean().default(false),
     use_new_container_locator: z.boolean().default(true),
     verbose_container_locator_logs: z.boolean().default(false),
-    sigstore: rawBlock().optional(),
+    sigstore: sigstoreConfig.optional(),
     experimental: z
       .strictObject({
         api_server: z
@@ -42,7 +44,17 @@ export const k8sConfig = z
             cache: z.strictObject({ enabled: z.boolean().default(false) }).optional(),
           })
           .optional(),
-        broker: rawBlock().optional(),
+        broker: z
+          .strictObject({
+            access_policy: z.enum(['enforced', 'permissive']),
+            brokers: brokerList(
+              z.strictObject({
+                id: brokerId,
+                pod_reference_scope: z.enum(['', 'agent_node', 'cluster']).default('agent_node'),
+              }),
+            ),
+          })
+          .optional(),
       })
       .optional(),
     /** A file with the kubelet's own certificate, which need not name or chain to anybody. */
@@ -151,7 +163,6 @@ function* contradictions(
     K8sConfig,
     | 'disable_kubelet_client'
     | 'use_new_container_locator'
-    | 'sigstore'
     | 'experimental'
     | 'certificate_path'
     | 'private_key_path'
@@ -178,11 +189,14 @@ function* contradictions(
       'must be true: the old container locator takes the innermost pod of a cgroup path, which a workload can forge',
     ];
   }
-  if (config.sigstore !== undefined) {
-    yield [['sigstore'], 'is not supported yet: image signatures are not verified'];
-  }
-  if (config.experimental?.broker !== undefined) {
-    yield [['experimental', 'broker'], 'is not supported yet: there is no broker API'];
+  if (
+    config.disable_kubelet_client &&
+    config.experimental?.broker?.brokers.some((one) => one.pod_reference_scope !== 'cluster')
+  ) {
+    yield [
+      ['experimental', 'broker'],
+      'each pod_reference_scope must be "cluster" with disable_kubelet_client',
+    ];
   }
 }
 

@@ -8,6 +8,7 @@ import { KubeClient } from '../../../../common/kube/kube-client.ts';
 import type { Logger } from '../../../../common/log/logger.ts';
 import { dialUnix } from '../../../../common/rpc/client/rpc-channel.ts';
 import type { Metrics } from '../../../../common/telemetry/metrics.ts';
+import type { ObjectAttestor } from '../../../broker/object-attestor.ts';
 import { ApiWatchSource } from '../../../pods/api-watch-source.ts';
 import { KubeletClient } from '../../../pods/kubelet-client.ts';
 import { KubeletPoll } from '../../../pods/kubelet-poll.ts';
@@ -45,6 +46,7 @@ export interface K8sInstance {
   watch: K8sAttestor['watch'];
   /** Absent without a kubelet: nothing is known of pods then. */
   readonly explainer?: PodExplainer;
+  readonly objects?: ObjectAttestor | undefined;
   close(): void;
 }
 
@@ -53,9 +55,10 @@ export const k8s = definePlugin({
   type: 'WorkloadAttestor',
   name: 'k8s',
   config: k8sConfig,
-  create(config: z.output<typeof k8sConfig>, host: K8sHost): K8sInstance {
+  async create(config: z.output<typeof k8sConfig>, host: K8sHost): Promise<K8sInstance> {
     const settings = settingsFrom(config, surroundingsOf(host));
-    if (settings.kubelet === undefined) return withoutKubelet();
+    if (settings.kubelet === undefined)
+      return { ...withoutKubelet(), objects: await objectAttestor(config, undefined, host) };
     const { clock, log } = host;
     const directory = podDirectory(config, settings, settings.kubelet, host);
     const attestor = new K8sAttestor({
@@ -63,7 +66,7 @@ export const k8s = definePlugin({
       procPath: host.procPath,
       rules: {
         podsRoots: config.pods_cgroup_roots,
-        disableContainerSelectors: config.disable_container_selectors,
+        disableContainerSelectors: config.disable_container_selectors && !config.sigstore,
         attestEphemeralContainers: config.attest_ephemeral_containers,
       },
       maxPollAttempts: settings.maxPollAttempts,
@@ -73,13 +76,21 @@ export const k8s = definePlugin({
         ? namespaceLabels(apiServer(host), clock)
         : undefined,
       imageDigests: config.image_digest_selectors,
+      verifyImage:
+        config.sigstore &&
+        (await import('../../../sigstore/image-verifier.ts')).createImageVerifier(
+          config.sigstore,
+          host.clock,
+        ),
+      hidesContainer: config.disable_container_selectors,
       logLocation: config.verbose_container_locator_logs,
       clock,
       log,
     });
+    const objects = await objectAttestor(config, directory, host);
     directory.start();
     host.signal.addEventListener('abort', () => attestor.close(), { once: true });
-    return attestor;
+    return Object.assign(attestor, { objects });
   },
   async check(config, host) {
     const { checkK8s } = await import('./check.ts');
@@ -87,6 +98,16 @@ export const k8s = definePlugin({
     return checkK8s({ config, settings, api: apiServer(host) }, host);
   },
 });
+
+async function objectAttestor(
+  config: K8sConfig,
+  directory: PodDirectory | undefined,
+  { env, clock }: K8sHost,
+): Promise<ObjectAttestor | undefined> {
+  if (config.experimental?.broker === undefined) return undefined;
+  const { K8sObjectAttestor } = await import('./object-attestor.ts');
+  return new K8sObjectAttestor({ config, directory, env, clock });
+}
 
 function podDirectory(
   config: K8sConfig,

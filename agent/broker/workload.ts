@@ -1,0 +1,64 @@
+import { SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { canonicalSelectors, type Selector } from '../../common/spiffe/selector.ts';
+import type { SubjectSources } from '../endpoints/delegated-subject.ts';
+import type { ObjectAttestor, ObjectReference } from './object-attestor.ts';
+
+export interface WorkloadSources extends SubjectSources {
+  /** Undefined unless the k8s attestor is configured for brokers. */
+  readonly findObjects: () => ObjectAttestor | undefined;
+}
+
+/** Attests anew at each call, and only ever the process or object of the first. Throws NOT_FOUND once that is gone. */
+export type AttestReferenced = (signal: AbortSignal) => Promise<readonly Selector[]>;
+
+export function referencedWorkload(
+  broker: string,
+  reference: number | ObjectReference,
+  sources: WorkloadSources,
+): AttestReferenced {
+  if (typeof reference === 'number') return referencedProcess(broker, reference, sources);
+  let pinned = reference;
+  return async (signal) => {
+    const attested = await objectsOf(sources).attest(broker, pinned, signal);
+    pinned = attested.reference;
+    return canonicalSelectors(attested.selectors);
+  };
+}
+
+function referencedProcess(
+  broker: string,
+  pid: number,
+  sources: WorkloadSources,
+): AttestReferenced {
+  let startTime: string | undefined;
+  let known: readonly Selector[] = [];
+  function checkAlive(): void {
+    try {
+      const now = sources.startTimeOf(pid);
+      if ((startTime ??= now) === now) return;
+    } catch {
+      // Gone.
+    }
+    throw new SpiffeError('NOT_FOUND', `process ${pid} is gone`);
+  }
+  return async (signal) => {
+    checkAlive();
+    const { selectors, failed } = await sources.attest(pid, signal);
+    checkAlive();
+    const lost = known.find(({ type }) => failed.includes(type));
+    if (lost) throw new SpiffeError('ATTESTATION_FAILED', `workload attestor ${lost.type} failed`);
+    const ofPod = selectors.filter(({ type }) => type === 'k8s');
+    if (ofPod.length > 0) await objectsOf(sources).authorizePod(broker, ofPod, signal);
+    known = selectors;
+    return selectors;
+  };
+}
+
+function objectsOf({ findObjects }: WorkloadSources): ObjectAttestor {
+  const objects = findObjects();
+  if (objects !== undefined) return objects;
+  throw new SpiffeError(
+    'FAILED_PRECONDITION',
+    'this reference needs WorkloadAttestor "k8s" with experimental.broker',
+  );
+}
