@@ -249,7 +249,7 @@ const badPlugins: readonly [string, string, RegExp][] = [
   [
     'a plugin that is not served',
     `${plugins} UpstreamAuthority "aws_pca" {}`,
-    /no built-in plugin "aws_pca" .*: the built-in upstream authorities are disk, spire and vault/,
+    /no built-in plugin "aws_pca" .*: the built-in upstream authorities are cert-manager, disk, spire and vault/,
   ],
   [
     'an external datastore',

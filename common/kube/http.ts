@@ -6,7 +6,7 @@ import { request as httpRequest } from '../http/node-http.ts';
 
 export interface HttpCall {
   readonly url: URL;
-  readonly method: 'GET' | 'POST' | 'PATCH';
+  readonly method: 'GET' | 'POST' | 'PATCH' | 'DELETE';
   /** Always one of ours: Node's global agent may send credentials to a proxy of the environment. */
   readonly agent: HttpAgent | HttpsAgent;
   readonly headers: Readonly<Record<string, string>>;

@@ -62,6 +62,10 @@ export class KubeClient {
     return this.#call('POST', path, JSON.stringify(body), signal);
   }
 
+  delete(path: string, signal: AbortSignal): Promise<unknown> {
+    return this.#call('DELETE', path, undefined, signal);
+  }
+
   /** Server-side apply: what the object has beside these fields stays as it is. */
   apply(path: string, fields: unknown, manager: string, signal: AbortSignal): Promise<unknown> {
     const query = `fieldManager=${encodeURIComponent(manager)}&force=true`;

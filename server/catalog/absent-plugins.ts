@@ -14,10 +14,10 @@ export const absentPlugins: readonly Absence[] = [
   },
   {
     type: 'UpstreamAuthority',
-    names: ['aws_pca', 'awssecret', 'cert-manager', 'ejbca', 'gcp_cas'],
+    names: ['aws_pca', 'awssecret', 'ejbca', 'gcp_cas'],
     why: 'Sigil has no client for this service',
     instead:
-      'the built-in upstream authorities are disk, spire and vault; use one of them, or nest below a spire-server that has the plugin',
+      'the built-in upstream authorities are cert-manager, disk, spire and vault; use one of them, or nest below a spire-server that has the plugin',
   },
   {
     type: 'BundlePublisher',

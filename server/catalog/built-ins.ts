@@ -65,6 +65,11 @@ const builtIns: ReadonlyMap<string, BuiltIn<never>> = new Map<string, BuiltIn<ne
     async () => (await import('../plugins/NodeAttestor/x509pop/x509pop.ts')).x509Pop,
   ],
   [
+    'UpstreamAuthority cert-manager',
+    async () =>
+      (await import('../plugins/UpstreamAuthority/cert-manager/cert-manager.ts')).certManager,
+  ],
+  [
     'UpstreamAuthority disk',
     async () => (await import('../plugins/UpstreamAuthority/disk/disk.ts')).disk,
   ],

@@ -16,7 +16,7 @@ async function prepare(program: 'agent' | 'server', type: string, name: string):
 for (const [program, type, names] of [
   ['agent', 'WorkloadAttestor', 'slurm windows'],
   ['server', 'KeyManager', 'aws_kms azure_key_vault gcp_kms hashicorp_vault'],
-  ['server', 'UpstreamAuthority', 'aws_pca awssecret cert-manager ejbca gcp_cas'],
+  ['server', 'UpstreamAuthority', 'aws_pca awssecret ejbca gcp_cas'],
   ['server', 'BundlePublisher', 'aws_rolesanywhere_trustanchor aws_s3 azure_blob gcp_cloudstorage'],
   ['server', 'Notifier', 'gcs_bundle'],
 ] as const) {

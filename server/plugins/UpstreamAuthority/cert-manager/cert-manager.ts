@@ -1,0 +1,125 @@
+import { z } from 'zod';
+import { definePlugin } from '../../../../common/catalog/plugin.ts';
+import type { Clock } from '../../../../common/clock/clock.ts';
+import { textOr } from '../../../../common/config/endpoint.ts';
+import { SpiffeError } from '../../../../common/errors/spiffe-error.ts';
+import type { KubeClient } from '../../../../common/kube/kube-client.ts';
+import type { Logger } from '../../../../common/log/logger.ts';
+import type { TrustDomain } from '../../../../common/spiffe/trust-domain.ts';
+import { parseAs } from '../../../../common/text/json-as.ts';
+import { encodePem } from '../../../../common/x509/pem.ts';
+import {
+  signsOnly,
+  type UpstreamAuthority,
+  type X509CaMintRequest,
+} from '../../../ca/upstream-authority.ts';
+import { clientFor, type ConfigMapHost } from '../../../publication/config-map.ts';
+import {
+  certificateRequest,
+  findSigned,
+  whyPending,
+  type CertificateRequest,
+} from './certificate-request.ts';
+
+interface CertManagerHost extends Pick<ConfigMapHost, 'clock' | 'env'> {
+  readonly trustDomain: TrustDomain;
+  readonly log?: Logger;
+}
+
+const schema = z.strictObject({
+  namespace: z.string().min(1),
+  issuer_name: z.string().min(1),
+  issuer_kind: textOr('Issuer'),
+  issuer_group: textOr('cert-manager.io'),
+  kube_config_file: z.string().default(''),
+});
+
+/** Has an issuer of cert-manager sign this server's CA. */
+export const certManager = definePlugin({
+  type: 'UpstreamAuthority',
+  name: 'cert-manager',
+  config: schema,
+  create(config, host: CertManagerHost): UpstreamAuthority {
+    const kube = clientFor(config.kube_config_file, host);
+    const path = `/apis/cert-manager.io/v1/namespaces/${encodeURIComponent(config.namespace)}/certificaterequests`;
+    // The value of a label has 63 characters at most, and a letter or digit at each end.
+    const owner = host.trustDomain.slice(0, 63).replace(/^[._-]+|[._-]+$/g, '');
+    return {
+      ...signsOnly,
+      name: 'cert-manager',
+      async mintX509Ca(request, signal) {
+        const own = parse(await kube.post(path, objectOf(request, config, owner), signal));
+        try {
+          return await awaitSigned(kube, `${path}/${own.metadata.name}`, host.clock, signal);
+        } finally {
+          await cleanUp(kube, path, owner, own, signal).catch((error: unknown) =>
+            host.log?.warn('Failed to delete CertificateRequests', { error }),
+          );
+        }
+      },
+    };
+  },
+});
+
+function objectOf(
+  { csrDer, preferredTtlMs }: X509CaMintRequest,
+  config: z.output<typeof schema>,
+  owner: string,
+): object {
+  return {
+    apiVersion: 'cert-manager.io/v1',
+    kind: 'CertificateRequest',
+    metadata: { generateName: 'spiffe-ca-', labels: { [label]: owner } },
+    spec: {
+      request: Buffer.from(encodePem('CERTIFICATE REQUEST', csrDer)).toString('base64'),
+      duration: `${Math.floor(preferredTtlMs / 1000)}s`,
+      isCA: true,
+      usages: ['cert sign', 'crl sign'],
+      issuerRef: { name: config.issuer_name, kind: config.issuer_kind, group: config.issuer_group },
+    },
+  };
+}
+
+async function awaitSigned(kube: KubeClient, path: string, clock: Clock, signal: AbortSignal) {
+  const endMs = clock.monotonic() + patienceMs;
+  for (;;) {
+    await clock.sleep(250, signal);
+    const request = parse(await kube.get(path, signal));
+    const signed = findSigned(request);
+    if (signed !== undefined) return signed;
+    if (clock.monotonic() >= endMs)
+      throw new SpiffeError(
+        'DEADLINE_EXCEEDED',
+        `the CertificateRequest is still pending: ${whyPending(request)}`,
+      );
+  }
+}
+
+/** Also deletes what a killed server left, but nothing that another server may still wait for. */
+async function cleanUp(
+  kube: KubeClient,
+  path: string,
+  owner: string,
+  own: CertificateRequest,
+  signal: AbortSignal,
+): Promise<void> {
+  await kube.delete(`${path}/${own.metadata.name}`, signal);
+  const listed = await kube.get(
+    `${path}?labelSelector=${encodeURIComponent(`${label}=${owner}`)}`,
+    signal,
+  );
+  for (const { metadata } of parseAs(
+    z.object({ items: z.array(certificateRequest) }),
+    listed,
+    'the list',
+  ).items) {
+    const ageMs = own.metadata.creationTimestamp.getTime() - metadata.creationTimestamp.getTime();
+    if (ageMs > abandonedMs) await kube.delete(`${path}/${metadata.name}`, signal);
+  }
+}
+
+const parse = (answer: unknown) => parseAs(certificateRequest, answer, 'the CertificateRequest');
+const label = 'cert-manager.spiffe.io/trust-domain';
+/** Less than the CA manager's, so that the log gets the reason. */
+const patienceMs = 25_000;
+const abandonedMs = 600_000;
