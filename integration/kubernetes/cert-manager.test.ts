@@ -12,7 +12,7 @@ import { verifiedPaths } from '../../common/x509/path.ts';
 import { certificatesFromPem } from '../../common/x509/pem.ts';
 import { certManager } from '../../server/plugins/UpstreamAuthority/cert-manager/cert-manager.ts';
 import { signal, trustDomain } from '../attestors/exchange.ts';
-import { eventually } from '../local/harness/poll.ts';
+import { eventually, when } from '../local/harness/poll.ts';
 import { projectRoot } from '../local/harness/project.ts';
 import { startServer } from '../local/harness/server.ts';
 import { createWebPki } from '../local/harness/web-pki.ts';
@@ -70,17 +70,21 @@ suite('the upstream authority cert-manager', { skip: reasonToSkip(), timeout: 1_
   });
   after(() => workspace.dispose());
 
-  async function decide(type: 'Approved' | 'Denied') {
-    const name = await eventually(
-      'there is a request',
-      async () => (await requests()) || undefined,
-    );
-    await kubectl(
-      `patch ${name} --subresource=status --type=merge -p`,
-      JSON.stringify({
-        status: { conditions: [{ type, status: 'True', reason: 'test', message: 'by policy' }] },
-      }),
-    );
+  /** Decides each request until the work is done: on a starved machine the server asks again. */
+  async function decide<T>(type: 'Approved' | 'Denied', work: Promise<T>): Promise<T> {
+    const patch = JSON.stringify({
+      status: { conditions: [{ type, status: 'True', reason: 'test', message: 'by policy' }] },
+    });
+    let [decided, isDone] = ['', false];
+    void Promise.allSettled([work]).then(() => (isDone = true));
+    await eventually('the request is answered', async () => {
+      const name = await requests();
+      if (name && name !== decided)
+        await kubectl(`patch ${name} --subresource=status --type=merge -p`, patch);
+      decided = name;
+      return when(isDone);
+    });
+    return work;
   }
 
   async function mint(clock: Clock, csrDer?: Uint8Array) {
@@ -95,13 +99,8 @@ suite('the upstream authority cert-manager', { skip: reasonToSkip(), timeout: 1_
   }
 
   test('the server signs below the root of the issuer, and leaves no request', async () => {
-    const [server] = await Promise.all([
-      startServer(workspace, {
-        caTtl: '12h',
-        plugins: [`UpstreamAuthority ${blockOf('cert-manager', data)}`],
-      }),
-      decide('Approved'),
-    ]);
+    const plugins = [`UpstreamAuthority ${blockOf('cert-manager', data)}`];
+    const server = await decide('Approved', startServer(workspace, { caTtl: '12h', plugins }));
     assert.equal((await server.bundlePem()).trim(), readFileSync(rootPath, 'utf8').trim());
     const { stdout } = await server.cli('x509', 'mint', '-spiffeID', 'spiffe://demo.test/web');
     const [leaf, ca, root] = certificatesFromPem(stdout).map(parseCertificate);
@@ -110,16 +109,24 @@ suite('the upstream authority cert-manager', { skip: reasonToSkip(), timeout: 1_
     assert.equal(await requests(), '');
   });
 
+  const patient = { ...systemClock, monotonic: () => 0 };
+
+  test('a server whose clock is behind waits until its CA is valid', async () => {
+    const behind = { ...patient, now: () => Date.now() - 2000 };
+    const minting = mint(behind).then(
+      ({ chainDer }) => behind.now() - parseCertificate(chainDer[0]!).notBeforeMs,
+    );
+    assert.ok((await decide('Approved', minting)) >= 0);
+  });
+
   test('a request that is denied, fails or stays pending says why, and is deleted', async () => {
-    const patient = { ...systemClock, monotonic: () => 0 };
-    await Promise.all([
-      assert.rejects(mint(patient), { code: 'PERMISSION_DENIED', message: /by policy/ }),
-      decide('Denied'),
-    ]);
-    await Promise.all([
-      assert.rejects(mint(patient, Buffer.of(1)), { code: 'FAILED_PRECONDITION' }),
-      decide('Approved'),
-    ]);
+    await assert.rejects(decide('Denied', mint(patient)), {
+      code: 'PERMISSION_DENIED',
+      message: /by policy/,
+    });
+    await assert.rejects(decide('Approved', mint(patient, Buffer.of(1))), {
+      code: 'FAILED_PRECONDITION',
+    });
     await assert.rejects(
       mint({ ...systemClock, monotonic: () => performance.now() * 1000 }),
       /nobody approved/,

@@ -88,7 +88,7 @@ export class CaManager {
     this.#upstream = this.#upstreamClient();
     const source = this.#upstream ?? selfSigned(this.profile, caTtlMs, this.composers);
     const host = this.#host();
-    this.x509 = new Rotation(x509Kind(this.profile, caKeyType, source), host);
+    this.x509 = new Rotation(x509Kind(caKeyType, source), host);
     const publish: PublishUpstream = async (key) => this.#upstream?.publishJwtKey(key);
     this.jwt = new Rotation(jwtKind(options.jwtKeyType ?? caKeyType, caTtlMs, publish), host);
     this.roots = new UpstreamRoots({ ...options, bundles: this.#bundles, x509: this.x509 });

@@ -41,7 +41,7 @@ export class UpstreamClient implements CaSource {
   }
 
   /** Throws UNAVAILABLE when the upstream does not answer, FAILED_PRECONDITION for an unusable CA. */
-  async obtain(key: ManagedKey, nowMs: number): Promise<ObtainedCa> {
+  async obtain(key: ManagedKey): Promise<ObtainedCa> {
     const { upstream, profile, caTtlMs, knownSince, news } = this.#options;
     const content = upstreamCsrContent(profile, key.publicKeyDer);
     const csrDer = await signCsr(await composeCsr(content, this.#options.composers ?? []), key);
@@ -51,6 +51,8 @@ export class UpstreamClient implements CaSource {
       upstream.mintX509Ca(request, signal),
     );
     const { roots } = minted;
+    // Not the time of the request: an upstream need not backdate what it signs.
+    const nowMs = this.#options.clock.now();
     const checked = await checkUpstreamCa(minted, key, profile, nowMs).catch((error: unknown) => {
       minting.abort();
       throw error;

@@ -109,6 +109,17 @@ test('the upstream signs the CA; its root is the bundle, the CA comes along with
   assert.match(ca.certificate.subject, /^C=US, O=SPIFFE, serialNumber=\d+$/i);
 });
 
+test('a CA that begins later than it was asked for is taken', async () => {
+  const world = await setUp();
+  const mint = world.upstream.mintX509Ca.bind(world.upstream);
+  world.upstream.mintX509Ca = async (request, signal) => {
+    await world.clock.advance(20_000);
+    return mint(request, signal);
+  };
+  const log = { ...silentLogger, error: (message: string) => assert.fail(message) };
+  await sign(await started(world, { log }), world);
+});
+
 test('below an intermediate the chain is leaf, CA, intermediate, without the root', async () => {
   const above = await createTestCa({ trustDomain, clock: new FakeClock(), ttlMs: 999 * hour });
   const world = await setUp({ above });

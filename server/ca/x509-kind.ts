@@ -35,6 +35,7 @@ export function selfSigned(
       const request = { publicKeyDer: key.publicKeyDer, ttlMs };
       const template = selfSignedCaTemplate(profile, request, nowMs);
       const der = await signCertificate(await composeCa(template, composers), key);
+      checkCaCertificate(parseCertificate(der), profile.trustDomain, nowMs);
       const publish = (bundle: Bundle) => withRoots(bundle, [{ der, tainted: false }]);
       return { chainDer: [der], publish };
     },
@@ -42,11 +43,7 @@ export function selfSigned(
 }
 
 /** The rules of X.509 authorities. */
-export function x509Kind(
-  profile: CertificateProfile,
-  keyType: KeyType,
-  source: CaSource,
-): KindRules<X509CaAuthority> {
+export function x509Kind(keyType: KeyType, source: CaSource): KindRules<X509CaAuthority> {
   return {
     kind: 'x509',
     label: 'X.509 authority',
@@ -56,9 +53,7 @@ export function x509Kind(
     keyId: (slot) => `x509-CA-${slot}`,
     async create(key, nowMs) {
       const { chainDer, ...rest } = await source.obtain(key, nowMs);
-      const authority = authorityFrom(chainDer, nowMs);
-      checkCaCertificate(authority.certificate, profile.trustDomain, nowMs);
-      return { authority, ...rest };
+      return { authority: authorityFrom(chainDer, nowMs), ...rest };
     },
     chainOf: ({ certificate, chainDer }) => (chainDer.length === 0 ? [certificate.der] : chainDer),
     restore(entry, key) {

@@ -7,6 +7,7 @@ import type { KubeClient } from '../../../../common/kube/kube-client.ts';
 import type { Logger } from '../../../../common/log/logger.ts';
 import type { TrustDomain } from '../../../../common/spiffe/trust-domain.ts';
 import { parseAs } from '../../../../common/text/json-as.ts';
+import { parseCertificate } from '../../../../common/x509/certificate.ts';
 import { encodePem } from '../../../../common/x509/pem.ts';
 import {
   signsOnly,
@@ -83,10 +84,16 @@ function objectOf(
 async function awaitSigned(kube: KubeClient, path: string, clock: Clock, signal: AbortSignal) {
   const endMs = clock.monotonic() + patienceMs;
   for (;;) {
-    await clock.sleep(250, signal);
+    await clock.sleep(pollMs, signal);
     const request = parse(await kube.get(path, signal));
     const signed = findSigned(request);
-    if (signed !== undefined) return signed;
+    if (signed !== undefined) {
+      // cert-manager does not backdate, and its clock may be ahead of ours.
+      const aheadMs =
+        Math.max(...signed.chainDer.map((der) => parseCertificate(der).notBeforeMs)) - clock.now();
+      if (aheadMs > 0 && aheadMs < patienceMs) await clock.sleep(aheadMs + pollMs, signal);
+      return signed;
+    }
     if (clock.monotonic() >= endMs)
       throw new SpiffeError(
         'DEADLINE_EXCEEDED',
@@ -122,4 +129,5 @@ const parse = (answer: unknown) => parseAs(certificateRequest, answer, 'the Cert
 const label = 'cert-manager.spiffe.io/trust-domain';
 /** Less than the CA manager's, so that the log gets the reason. */
 const patienceMs = 25_000;
+const pollMs = 250;
 const abandonedMs = 600_000;
