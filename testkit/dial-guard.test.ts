@@ -1,5 +1,6 @@
 // The guard stands before a `connect` that only counts: nothing is dialled.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { Socket } from 'node:net';
 import { test } from 'node:test';
 import { guardDials } from './dial-guard.ts';
@@ -26,6 +27,18 @@ test('loopback and Unix sockets pass', () => {
 test('any other host is reported in place of being dialled', () => {
   for (const host of ['192.0.2.7', '2001:db8::1', 'cloud.test', '127.0.0.1.cloud.test'])
     for (const args of spellings(host)) assert.deepEqual(attempt(...args).seen, [host]);
+});
+
+test('the set-up ends a process that swallows the error', () => {
+  const script = `const net = await import('node:net');
+    net.Socket.prototype.connect = function () { return this; };
+    await import('${import.meta.resolve('./loopback-only.ts')}');
+    net.connect(80, 'cloud.test').on('error', () => {});`;
+  const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], {
+    env: {},
+  });
+  assert.equal(status, 1);
+  assert.match(String(stderr), /only loopback, not cloud.test/);
 });
 
 test('a name with a resolver of its own is judged by its address', () => {
