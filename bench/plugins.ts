@@ -1,0 +1,75 @@
+// `npm run bench:plugins`: what each plugin with a library of its own adds to the start of its program. None is used, so
+// nothing is dialled.
+import type { RunningAgent } from '../integration/local/harness/agent.ts';
+import { startAgent } from '../integration/local/harness/agent.ts';
+import { startServer } from '../integration/local/harness/server.ts';
+import { inWorkspace } from '../integration/local/harness/workspace.ts';
+import { blockOf } from '../integration/spire/attested-nodes.ts';
+import { temporaryFolder } from '../testkit/temporary-folder.ts';
+import { serveWeb } from '../testkit/web-service.ts';
+import { buildPrograms } from './built.ts';
+import { exactCpuMs, residentMib } from './process-use.ts';
+
+const programs = buildPrograms();
+const endpoint = await serveWeb(() => undefined);
+const azure = {
+  tenants: { a: {} },
+  login_endpoint: endpoint,
+  management_endpoint: endpoint,
+  metadata_endpoint: endpoint,
+};
+const ofAgent = {
+  none: '',
+  aws_secretsmanager: `SVIDStore ${blockOf('aws_secretsmanager', { endpoint, region: 'eu-west-1' })}`,
+  gcp_secretmanager: `SVIDStore ${blockOf('gcp_secretmanager', { endpoint, token_endpoint: endpoint })}`,
+  sigstore: `WorkloadAttestor ${blockOf('docker', { docker_socket_path: `unix://${temporaryFolder()}/none`, sigstore: { tuf_url: endpoint } })}`,
+};
+const ofServer = {
+  none: undefined,
+  aws_iid: { endpoint },
+  gcp_iit: {
+    projectid_allow_list: ['a'],
+    use_instance_metadata: true,
+    keys_endpoint: endpoint,
+    compute_endpoint: endpoint,
+    token_endpoint: endpoint,
+  },
+  azure_msi: azure,
+  azure_imds: azure,
+};
+
+await inWorkspace(async (workspace) => {
+  const table: Record<string, object> = {};
+  const server = await startServer(workspace, { programs });
+  for (const [name, block] of Object.entries(ofAgent))
+    table[`agent, ${name}`] = await measure(
+      await startAgent(workspace, server, {
+        programs,
+        name,
+        discoverPath: false,
+        plugins: [block],
+      }),
+    );
+  for (const [name, data] of Object.entries(ofServer))
+    table[`server, ${name}`] = await measure(
+      await startServer(workspace, {
+        programs,
+        name: `server-${name}`,
+        nodeAttestors: data ? [blockOf(name, data)] : [],
+      }),
+    );
+  console.table(table);
+});
+
+/** The least of three restarts, once the program is healthy. */
+async function measure(program: Pick<RunningAgent, 'process' | 'start'>) {
+  const least = { MiB: Infinity, 'CPU ms': Infinity };
+  await program.process.stop();
+  for (let round = 0; round < 3; round++) {
+    await program.start();
+    least.MiB = Math.min(least.MiB, residentMib(program.process.pid));
+    least['CPU ms'] = Math.min(least['CPU ms'], Math.round(exactCpuMs(program.process.pid)));
+    await program.process.stop();
+  }
+  return least;
+}
