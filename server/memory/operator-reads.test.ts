@@ -97,7 +97,11 @@ async function fill(server: TestServer): Promise<void> {
   const bundle = [{ trust_domain: 'partner.test', refresh_hint: 60, sequence_number: 3 }];
   await admin.unary(bundleService.BatchSetFederatedBundle, { bundle }, deadline);
   const federation_relationships = [
-    { trust_domain: 'partner.test', bundle_endpoint_url: 'https://partner.test/', https_web: {} },
+    {
+      trust_domain: 'partner.test',
+      bundle_endpoint_url: 'https://partner.invalid/',
+      https_web: {},
+    },
   ];
   await admin.unary(
     trustDomainService.BatchCreateFederationRelationship,

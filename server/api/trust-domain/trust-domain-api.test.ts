@@ -173,10 +173,10 @@ test('a second relationship with a trust domain is refused, and an update change
     );
     return results[0]?.status?.code;
   };
-  const moved = { trust_domain: 'partner.test', bundle_endpoint_url: 'https://moved.test/' };
+  const moved = { trust_domain: 'partner.test', bundle_endpoint_url: 'https://moved.invalid/' };
   assert.equal(await update(moved), 0);
   const shown = await get('partner.test');
-  assert.equal(shown.bundle_endpoint_url, 'https://moved.test/');
+  assert.equal(shown.bundle_endpoint_url, 'https://moved.invalid/');
   assert.equal(shown.https_spiffe?.endpoint_spiffe_id, endpointId);
   assert.equal(await update({ ...moved, trust_domain: 'nobody.test' }), 5);
   await assert.rejects(get('nobody.test'), {
