@@ -7,7 +7,7 @@ import { parseJsonAs } from '../../common/text/json-as.ts';
 import type { SigstoreConfig } from './config.ts';
 import type { Layer } from './registry.ts';
 
-export interface Policy {
+interface Policy {
   /** Of the image. */
   readonly digest: string;
   readonly trust: TrustMaterial;

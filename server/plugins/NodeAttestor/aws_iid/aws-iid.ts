@@ -1,6 +1,6 @@
 import { definePlugin } from '../../../../common/catalog/plugin.ts';
 import { withDeadline } from '../../../../common/clock/deadline.ts';
-import { Refreshed } from '../../../../common/clock/refreshed.ts';
+import type { Refreshed } from '../../../../common/clock/refreshed.ts';
 import { awsPayload } from '../../../../common/node-attestation/aws-iid.ts';
 import { createServerStep } from '../../../../common/node-attestation/step.ts';
 import { cloudNode, demand, type CloudHost } from '../../../attestation/cloud-node.ts';
