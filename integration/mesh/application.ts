@@ -7,6 +7,8 @@ import { createServer } from 'node:net';
 
 const ignore = () => undefined;
 const [kept, fresh] = [new Agent({ keepAlive: true, scheduling: 'fifo' }), new Agent()];
+/** Not by its name: on a starved machine DNS would fail before anything else. */
+const orders = `http://${process.env['ORDERS_SERVICE_HOST'] ?? 'orders'}:8080`;
 let isLeaving = false;
 
 createServer((socket) => socket.on('error', ignore).pipe(socket)).listen(7000);
@@ -24,7 +26,7 @@ for (const port of [9090, 8080]) {
     Promise.all(
       agents.map((agent) =>
         once(
-          get('http://orders:8080', { agent }, (answer) => answer.resume()),
+          get(orders, { agent }, (answer) => answer.resume()),
           'response',
         ),
       ),

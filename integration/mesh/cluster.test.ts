@@ -351,34 +351,6 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
       await says(() => get('base', 'early', 'ledger.bank'), /answer/);
     });
 
-    test('without the server calls go on, a known account gets a new pod, and identities last for more than an hour', async (t) => {
-      await underLoad(t, async () => {
-        await sh('kubectl -n sigil scale statefulset sigil-server --replicas=0');
-        try {
-          await gone('sigil', 'app.kubernetes.io/name=sigil-server');
-          const { horizons } = JSON.parse(await sigil.agent('status', '-output', 'json')) as {
-            horizons: { identity_lost_at: string }[];
-          };
-          // Of which half is left when it is renewed.
-          assert.ok(
-            Date.parse(horizons[0]?.identity_lost_at ?? '') - Date.now() > 3 * 3_600_000,
-            JSON.stringify(horizons),
-          );
-          const endMs = performance.now() + outageMs;
-          await eventually('the outage is over', () => when(performance.now() >= endMs), {
-            deadlineMs: outageMs + 5_000,
-            everyMs: 1_000,
-          });
-          await apply(object('Pod', 'bank/late', podSpec([box()], { nodeName: 'n2' })));
-          await podIsReady('bank', 'late');
-          assert.match(await get('bank', 'late', 'ledger'), /answer/);
-        } finally {
-          await sh('kubectl -n sigil scale statefulset sigil-server --replicas=1');
-        }
-        await ready('sigil', 'statefulset/sigil-server');
-      });
-    });
-
     test('no request fails in an upgrade of server, agents, webhook and plugin, and old sidecars talk to new ones', async (t) => {
       const ours = async () =>
         (
@@ -434,15 +406,52 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
         await roll('web orders');
         await apply(
           ...workload('bank/crowd', [box()], {
-            replicas: 50,
+            replicas: 5,
             annotations: { 'sigil/proxy-cpu': '5m' },
           }),
         );
-        await ready('bank', 'statefulset/crowd');
+        // In steps: 50 at once starve two cores so that the twin fails too, and nothing is shown.
+        const scale = (pods: number) =>
+          sh(`kubectl -n bank scale statefulset crowd --replicas=${pods}`);
+        for (let pods = 5; pods <= 50; pods += 5) {
+          await scale(pods);
+          await ready('bank', 'statefulset/crowd');
+        }
         await says(() => get('bank', 'peers-0', 'crowd-49.crowd'), /crowd-49/);
-        await sh('kubectl -n bank delete statefulset crowd --cascade=foreground');
+        for (let pods = 40; pods >= 0; pods -= 10) {
+          await scale(pods);
+          await gone('bank', `app=crowd,apps.kubernetes.io/pod-index=${pods}`);
+        }
       });
       await prove('store/web', 'store/orders');
+    });
+
+    test('without the server calls go on, a known account gets a new pod, and identities last for more than an hour', async (t) => {
+      await underLoad(t, async () => {
+        await sh('kubectl -n sigil scale statefulset sigil-server --replicas=0');
+        try {
+          await gone('sigil', 'app.kubernetes.io/name=sigil-server');
+          const { horizons } = JSON.parse(await sigil.agent('status', '-output', 'json')) as {
+            horizons: { identity_lost_at: string }[];
+          };
+          // Of which half is left when it is renewed.
+          assert.ok(
+            Date.parse(horizons[0]?.identity_lost_at ?? '') - Date.now() > 3 * 3_600_000,
+            JSON.stringify(horizons),
+          );
+          const endMs = performance.now() + outageMs;
+          await eventually('the outage is over', () => when(performance.now() >= endMs), {
+            deadlineMs: outageMs + 5_000,
+            everyMs: 1_000,
+          });
+          await apply(object('Pod', 'bank/late', podSpec([box()], { nodeName: 'n2' })));
+          await podIsReady('bank', 'late');
+          assert.match(await get('bank', 'late', 'ledger'), /answer/);
+        } finally {
+          await sh('kubectl -n sigil scale statefulset sigil-server --replicas=1');
+        }
+        await ready('sigil', 'statefulset/sigil-server');
+      });
     });
   },
 );

@@ -108,7 +108,7 @@ export function workload(
 
 /** web calls orders on the other node. */
 export function pair(inNamespace: string) {
-  return Object.entries({ web: 'n1', orders: 'n2' }).flatMap(([name, node]) =>
+  return Object.entries({ orders: 'n2', web: 'n1' }).flatMap(([name, node]) =>
     workload(`${inNamespace}/${name}`, [application], {
       pod: { nodeSelector: { 'kubernetes.io/hostname': node }, terminationGracePeriodSeconds: 30 },
     }),
