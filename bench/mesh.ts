@@ -68,6 +68,9 @@ async function calls(): Promise<void> {
     await pairOf('mesh', {}),
     await pairOf('two workers', { annotations: { 'sigil/proxy-workers': '2' } }),
     await pairOf('TLS 1.2', { edit: (one) => one.replaceAll('TLSv1_3', 'TLSv1_2') }),
+    await pairOf('no post-quantum key exchange', {
+      edit: (one) => one.replaceAll('"tls_params":{', '$&"ecdh_curves":["X25519"],'),
+    }),
     await pairOf('no access log', {
       edit: (one) =>
         one.startsWith('{')

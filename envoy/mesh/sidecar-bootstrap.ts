@@ -27,6 +27,17 @@ export function sidecarBootstrap(options: SidecarOptions): EnvoyMessage {
   return {
     admin: { address: adminAddress },
     stats_flush_on_admin: true,
+    // Without a limit Envoy warns at each start. How many clients it takes is the application's decision.
+    overload_manager: {
+      resource_monitors: [
+        {
+          ...extension('resource_monitors.downstream_connections', 'DownstreamConnectionsConfig', {
+            max_active_downstream_connections: unlimited,
+          }),
+          name: 'envoy.resource_monitors.global_downstream_max_connections',
+        },
+      ],
+    },
     dynamic_resources: { lds_config: fromAgent('DELTA_GRPC', options.mode) },
     static_resources: {
       listeners: [inbound(options), outbound(options), ...status.listeners],
@@ -81,7 +92,8 @@ function inbound(options: SidecarOptions): EnvoyMessage {
         ...disabledOn(options.plainPorts),
       },
     ],
-    listener_filters_timeout: '5s',
+    // A plain client that waits for the server waits this long. A calling sidecar that is slower counts as plain.
+    listener_filters_timeout: isPermissive ? '5s' : '15s',
     // In strict mode a silent client then finds no chain, and is logged as refused.
     continue_on_listener_filters_timeout: true,
     // A chain without filters closes: a call to the sidecar's own port would loop.
@@ -145,7 +157,6 @@ function accessLog(name: string, filter: EnvoyMessage): EnvoyMessage {
 
 /** Envoy's own limit is 1,024 connections, and one cluster carries all of a pod's. */
 function originalDestination(name: string): EnvoyMessage {
-  const unlimited = 2 ** 31 - 1;
   return {
     name,
     type: 'ORIGINAL_DST',
@@ -186,6 +197,7 @@ function fromAgent(protocol: 'GRPC' | 'DELTA_GRPC', mode: MeshMode): EnvoyMessag
   };
 }
 
+const unlimited = 2 ** 31 - 1;
 const agent = 'sigil_agent';
 /** Tells our TLS from an application's own. */
 const alpn = 'sigil';

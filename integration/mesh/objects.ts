@@ -1,4 +1,4 @@
-// What the cluster test deploys. Nothing in here knows of the mesh, and all of it passes Pod Security "restricted".
+// What the cluster test deploys. All of it passes Pod Security "restricted".
 import { readFileSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
 
@@ -9,7 +9,7 @@ const confined = {
   imagePullPolicy: 'Never',
   securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
 };
-const resources = { requests: { cpu: '100m' } };
+const resources = { requests: { cpu: '50m' } };
 /** A starved machine must not take a pod out of its Service. */
 export const patient = { periodSeconds: 2, timeoutSeconds: 20, failureThreshold: 200 };
 
@@ -110,6 +110,7 @@ export function workload(
 export function pair(inNamespace: string) {
   return Object.entries({ orders: 'n2', web: 'n1' }).flatMap(([name, node]) =>
     workload(`${inNamespace}/${name}`, [application], {
+      annotations: { 'sigil/proxy-cpu': '200m' },
       pod: { nodeSelector: { 'kubernetes.io/hostname': node }, terminationGracePeriodSeconds: 30 },
     }),
   );

@@ -122,7 +122,7 @@ test('a plain client reaches a permissive pod and no strict one', async () => {
 test('a server that speaks first is plain in permissive mode, and mTLS in strict mode', async () => {
   assert.equal(await connect(web, lenient.service, 3306)(), 'greeting');
   assert.equal(await connect(web, strict.service, 3306)(), 'greeting');
-  assert.equal(await connect(stranger, strict.service, 3306)(), undefined);
+  assert.equal(await connect(stranger, strict.service, 3306)('hello'), undefined);
   await logged({ pod: 'shop/web', outcome: 'sent_plain', address: lenient.service, port: 3306 });
   await logged({ pod: 'shop/strict', outcome: 'mtls', port: 3306 });
 });

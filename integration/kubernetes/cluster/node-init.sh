@@ -58,6 +58,15 @@ mount_cgroups() {
   done <<<"$mounts"
 }
 
+# As under systemd, the node's daemons share one weight. Otherwise each of their threads outweighs all pods together.
+enter_system_slice() {
+  local cpu
+  cpu=$(awk '$3 == "cgroup" && $4 ~ /,cpu(,|$)/ {found = $2} END {print found}' /proc/mounts)
+  [ -n "$cpu" ] || return 0
+  mkdir "$cpu/system.slice"
+  echo $$ >"$cpu/system.slice/cgroup.procs"
+}
+
 # The kubelet writes these; a scratch file over each keeps that from the machine.
 hide_sysctls() {
   local name scratch
@@ -146,6 +155,7 @@ start_proxy() {
 
 mount_folders
 mount_cgroups
+[ -z "$like" ] || enter_system_slice
 hide_sysctls
 mount --make-rshared /
 make_network

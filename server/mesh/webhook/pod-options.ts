@@ -26,7 +26,8 @@ const ports = list.pipe(z.array(range).max(256)).transform(mergeRanges);
 const network = z
   .string()
   .refine(
-    (text) => !/:.*\./.test(text) && [z.cidrv4(), z.cidrv6()].some((kind) => kind.safeParse(text).success),
+    (text) =>
+      !/:.*\./.test(text) && [z.cidrv4(), z.cidrv6()].some((kind) => kind.safeParse(text).success),
     'must be networks, such as "10.0.0.0/8,fd00::/64"',
   );
 const quantity = z
@@ -48,7 +49,7 @@ const schema = z.object({
     .regex(/^[1-9]\d?$/, 'must be a number from 1 to 99')
     .default('1')
     .transform(Number),
-  'sigil/proxy-cpu': quantity.default('50m'),
+  'sigil/proxy-cpu': quantity.default('100m'),
   'sigil/proxy-memory': quantity.default('48Mi'),
   'sigil/proxy-cpu-limit': quantity.optional(),
   'sigil/proxy-memory-limit': quantity.optional(),
