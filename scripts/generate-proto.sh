@@ -21,6 +21,7 @@ generate() {
   module "$out" server-watch proto sigil/server/v1/watch.proto
   module "$out" server-registrar proto sigil/server/v1/registrar.proto
   module "$out" server-mesh proto sigil/server/v1/mesh.proto
+  module "$out" server-console proto sigil/server/v1/console.proto
   module "$out" envoy-mesh proto envoy/extract/mesh.proto
   module "$out" spire-plugins proto $(cd proto && find spire/plugin spire/hostservice spire/service -name '*.proto' | LC_ALL=C sort)
   module "$out" goplugin proto sigil/goplugin/v1/goplugin.proto

@@ -4,6 +4,7 @@ import type { RandomUnit } from '../../common/clock/backoff.ts';
 import { runLoop } from '../../common/lifecycle/lifecycle.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
+import type { X509Svid } from '../../common/spiffe/x509-svid.ts';
 import type { IdentityView } from '../../common/spiffe/identity-view.ts';
 import type { RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
 import type { Selector } from '../../common/spiffe/selector.ts';
@@ -221,6 +222,11 @@ export class Manager {
       notAfterMs: svid.notAfterMs,
     }));
     return { own: this.#cache.bundle, federated: this.#cache.federatedBundles(), used };
+  }
+
+  /** The X509-SVIDs that workloads use now. */
+  usedSvids(): X509Svid[] {
+    return [...this.#cache.usedSvids().map(({ svid }) => svid)];
   }
 
   /** The bundle of our own trust domain. */

@@ -1,8 +1,11 @@
+import { holdingsService } from '../../common/rpc/services/server-console.ts';
 import type { AgentPlugins } from '../catalog/catalog.ts';
 import { ServerWatch } from '../client/server-watch.ts';
 import type { AgentContext } from '../context.ts';
 import type { AgentStorage } from '../edges.ts';
 import { createHeartbeat } from '../heartbeat/create-heartbeat.ts';
+import { HoldingsReporter } from '../heartbeat/holdings-reporter.ts';
+import { createHoldings } from '../heartbeat/holdings.ts';
 import { createKeeper } from './create-keeper.ts';
 import type { Identities } from './identities.ts';
 import type { ServerConnection } from './server-connection.ts';
@@ -15,7 +18,7 @@ export function startNode(
   plugins: AgentPlugins,
   server: ServerConnection,
   { changes, manager }: Identities,
-  { serving, streams }: Workloads,
+  { callers, serving, streams }: Workloads,
 ): void {
   const { clock, config, incidents, log, run, version } = context;
   const { client } = server;
@@ -51,6 +54,17 @@ export function startNode(
     });
   });
 
+  const holdings = createHoldings({ manager, streams, callers });
+  const reporter = new HoldingsReporter({
+    report: async (signal) =>
+      (await client.call(holdingsService.Report, holdings(clock.now()), signal)).next_in_ms,
+    clock,
+    log: log.child({ subsystem_name: 'heartbeat' }),
+  });
+  server.on('connected', () => reporter.reconnected());
+  server.on('dialled', () => reporter.reconnected());
+  server.on('answered', () => reporter.serverAnswered());
+
   const keeper = createKeeper(context, storage, plugins, server, manager, serving);
   server.on('answered', () => keeper.serverAnswered());
   server.on('refused', (error) => keeper.serverFailed(error));
@@ -60,4 +74,5 @@ export function startNode(
   run(keeper);
   run(serverWatch);
   run(heartbeat);
+  run(reporter);
 }

@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { silentLogger } from '../../common/log/logger.ts';
+import { Secret } from '../../common/secret/secret.ts';
+import type { IdentityView } from '../../common/spiffe/identity-view.ts';
+import { parseSpiffeId } from '../../common/spiffe/spiffe-id.ts';
+import { FakeClock } from '../../testkit/fake-clock.ts';
+import { HoldingsReporter } from './holdings-reporter.ts';
+import { createHoldings } from './holdings.ts';
+
+test('a report names 32 overdue X509-SVIDs at most, and a workload that stays without identity, but not its variables', () => {
+  const svids = Array.from({ length: 40 }, (_, at) => ({
+    id: parseSpiffeId(`spiffe://a.test/${at}`),
+    chainDer: [],
+    privateKeyDer: new Secret(new Uint8Array()),
+    notBeforeMs: 0,
+    notAfterMs: 1_039 - at,
+    serialNumber: '1',
+  }));
+  const caller = {
+    selectors: ['env:KEY=secret', 'image_id:web'].map((value) => ({ type: 'docker', value })),
+    current: () => ({ identities: [], pending: [] }) as unknown as IdentityView,
+  };
+  const holdings = createHoldings({
+    manager: { bundle: undefined, usedSvids: () => svids },
+    streams: { list: () => [] },
+    callers: { list: () => [caller] },
+  });
+  const [early, late] = [holdings(700), holdings(900)];
+  assert.deepEqual([early.overdue, early.unserved, early.first?.expires_at_ms], [[], [], 1_000]);
+  assert.deepEqual(
+    [late.overdue?.length, late.unserved?.[0]?.description],
+    [32, 'docker:image_id:web'],
+  );
+});
+
+test('reports go on through failures, and a server that takes none is asked once for each connection', async () => {
+  const clock = new FakeClock();
+  const answers = [
+    10_000,
+    new SpiffeError('UNAVAILABLE', 'away'),
+    new SpiffeError('UNIMPLEMENTED', 'unknown'),
+  ];
+  let calls = 0;
+  const report = async () => {
+    const answer = answers[calls++] ?? 0;
+    if (answer instanceof Error) throw answer;
+    return answer;
+  };
+  const reporter = new HoldingsReporter({ report, clock, log: silentLogger });
+  void reporter.run(new AbortController().signal);
+  const afterSync = async () => {
+    reporter.serverAnswered();
+    await clock.advance(60_000);
+    return calls;
+  };
+  assert.deepEqual([await afterSync(), await afterSync(), await afterSync()], [3, 4, 4]);
+  reporter.reconnected();
+  assert.equal(await afterSync(), 5);
+});
