@@ -15,7 +15,7 @@ interface Module {
   readonly imports: readonly string[];
 }
 
-const exclude = ['node_modules', 'dist', 'coverage', 'proto/gen'];
+const exclude = ['node_modules', 'dist', 'coverage', 'proto/gen', 'server/console/web/preact.d.ts'];
 const files = globSync('**/*.ts', { exclude }).sort();
 const modules = new Map(files.map((file) => [file, readModule(file)]));
 const users = new Map<string, string[]>();

@@ -80,6 +80,7 @@ export const serverBlockSchema = z.strictObject({
   bind_address: hostSchema().default('0.0.0.0'),
   bind_port: portSchema().default(8081),
   socket_path: z.string().min(1).default('/tmp/spire-server/private/api.sock'),
+  console_socket_path: z.string().min(1).optional(),
   admin_ids: z.array(z.string()).default([]),
   agent_ttl: durationSchema(1_000).optional(),
   default_x509_svid_ttl: durationSchema(1_000).default(3_600_000),

@@ -66,7 +66,9 @@ test('the full sample is valid, its plugins too, and documents every default as 
     )
     .filter(
       (line) =>
-        !/(prune_attested_nodes_expired_for|full_cache_reload_interval|event_timeout) =/.test(line),
+        !/(console_socket_path|prune_attested_nodes_expired_for|full_cache_reload_interval|event_timeout) =/.test(
+          line,
+        ),
     )
     .join('\n');
   const spelledOut = load(uncommented);

@@ -31,6 +31,7 @@ export interface ServerConfig {
   readonly dataDir: string;
   readonly bind: { readonly host: string; readonly port: number };
   readonly socketPath: string;
+  readonly consoleSocketPath?: string;
   readonly adminIds: ReadonlySet<SpiffeId>;
   readonly agentTtlMs: number;
   readonly x509SvidTtlMs: number;
@@ -155,6 +156,11 @@ function resolveConfig(
     dataDir: attempt('data_dir', () => resolve(required(server.data_dir))),
     bind: { host: bareHost(server.bind_address), port: server.bind_port },
     socketPath: attempt('socket_path', () => resolve(socketPathOf(server.socket_path))),
+    ...(server.console_socket_path !== undefined && {
+      consoleSocketPath: attempt('console_socket_path', () =>
+        resolve(socketPathOf(server.console_socket_path ?? '')),
+      ),
+    }),
     adminIds: attempt('admin_ids', () => new Set(server.admin_ids.map(parseSpiffeId))),
     agentTtlMs: server.agent_ttl ?? server.default_x509_svid_ttl,
     x509SvidTtlMs: server.default_x509_svid_ttl,

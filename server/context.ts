@@ -4,7 +4,7 @@ import type { Environment } from '../common/config/expand-env.ts';
 import { SpiffeError } from '../common/errors/spiffe-error.ts';
 import { makeFolder } from '../common/files/make-folder.ts';
 import type { Lifecycle } from '../common/lifecycle/lifecycle.ts';
-import type { LogLevel, Logger } from '../common/log/logger.ts';
+import { silentLogger, type LogLevel, type Logger } from '../common/log/logger.ts';
 import type { TrustDomain } from '../common/spiffe/trust-domain.ts';
 import type { Metrics } from '../common/telemetry/metrics.ts';
 import { AuditLog } from './authorization/audit.ts';
@@ -60,7 +60,7 @@ export function openContext(
   const runtime = createPluginRuntime(config, host, hostLinks);
   lifecycle.defer('plugins', () => runtime.stop());
   const pluginHost = { trustDomain: config.trustDomain, clock, version, runtime };
-  const audit = new AuditLog(log.child({ subsystem_name: 'api' }));
+  const audit = new AuditLog(config.auditLog ? log.child({ subsystem_name: 'api' }) : silentLogger);
   return { ...host, config, lifecycle, audit, pluginHost, hostLinks };
 }
 

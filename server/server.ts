@@ -6,6 +6,7 @@ import { openMemory } from './memory/memory.ts';
 import { startAttestation } from './rooms/attestation.ts';
 import { startAuthority } from './rooms/authority.ts';
 import { startBundles } from './rooms/bundles.ts';
+import { startConsole } from './rooms/console.ts';
 import { healthChecks, startDiagnostics } from './rooms/diagnostics.ts';
 import { startEnrollment } from './rooms/enrollment.ts';
 import { startFederation } from './rooms/federation.ts';
@@ -46,6 +47,7 @@ async function start(context: ServerContext): Promise<RunningServer> {
   const registration = startRegistration(context, memory, attestation);
   const federation = startFederation(context, memory, authority);
   const registrar = startRegistrar(context, memory, attestation, federation);
+  const mesh = startMesh(context, attestation, registrar);
   const rooms: readonly Room[] = [
     memory,
     authority,
@@ -56,7 +58,13 @@ async function start(context: ServerContext): Promise<RunningServer> {
     startBundles(context, memory, authority),
     federation,
     registrar,
-    startMesh(context, attestation, registrar),
+    mesh,
+    startConsole(context, memory, {
+      ca: authority.ca,
+      findFetch: federation.findFetch,
+      registrars: registrar.registrars,
+      meshes: mesh.meshes,
+    }),
     startFleet(context, memory, authority, attestation, tokens),
     startDiagnostics(context, memory, authority),
   ];

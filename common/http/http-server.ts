@@ -14,6 +14,7 @@ export interface HttpAnswer {
   readonly body: string;
   /** Where a redirect leads. */
   readonly location?: string;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 export interface HttpRequest {
@@ -28,6 +29,9 @@ export interface HttpRequest {
   readonly address: string;
   /** The header; empty without one. */
   readonly authorization: string;
+  /** The headers of a browser. */
+  readonly cookie?: string | undefined;
+  readonly origin?: string | undefined;
   /** Empty unless the server accepts bodies. */
   readonly body: Uint8Array;
 }
@@ -218,7 +222,7 @@ interface Received {
   readonly url: string;
   readonly host: string;
   readonly ip: string;
-  readonly headers: { readonly authorization?: string | undefined };
+  readonly headers: Partial<Record<'authorization' | 'cookie' | 'origin', string | undefined>>;
   readonly body: unknown;
 }
 
@@ -230,6 +234,8 @@ function requestOf({ body, headers, host, ip, method, url }: Received): HttpRequ
     host,
     address: ip,
     authorization: headers.authorization ?? '',
+    cookie: headers.cookie,
+    origin: headers.origin,
     body: body instanceof Uint8Array ? body : noBody,
   };
 }
@@ -241,7 +247,11 @@ interface Reply {
   send(body: string): unknown;
 }
 
-function send(reply: Reply, { status, contentType, body, location }: HttpAnswer): unknown {
+function send(
+  reply: Reply,
+  { status, contentType, body, location, headers = {} }: HttpAnswer,
+): unknown {
+  for (const [name, value] of Object.entries(headers)) reply.header(name, value);
   if (location !== undefined) reply.header('location', location);
   return reply.code(status).type(contentType).send(body);
 }

@@ -17,6 +17,8 @@ interface AuditItem {
  * too. A handler adds fields, or items of a batch, each of which becomes a line of its own.
  */
 export class AuditLog {
+  /** Asked when a call starts; what it returns gets the lines of that call. */
+  observer: ((method: string) => Notes['listener']) | undefined;
   readonly #log: Logger;
   readonly #notes = new WeakMap<Call, Notes>();
 
@@ -25,7 +27,8 @@ export class AuditLog {
   }
 
   readonly interceptor: Interceptor = async (call, next) => {
-    const notes: Notes = { fields: {}, items: [] };
+    const listener = this.observer?.(call.path.slice(call.path.lastIndexOf('/') + 1));
+    const notes: Notes = { fields: {}, items: [], listener };
     this.#notes.set(call, notes);
     const requestId = randomUUID();
     try {
@@ -56,7 +59,7 @@ export class AuditLog {
 
   #write(call: Call, requestId: string, notes: Notes, fields: LogFields, error: unknown): void {
     const [service, method] = call.path.slice(1).split('/');
-    this.#log.info('API accessed', {
+    const line: LogFields = {
       ...cut(fields),
       type: 'audit',
       request_id: requestId,
@@ -66,11 +69,14 @@ export class AuditLog {
       authorized_as: notes.authorization?.as ?? 'nobody',
       authorized_via: notes.authorization?.via ?? '',
       ...cut(statusFields(error)),
-    });
+    };
+    this.#log.info('API accessed', line);
+    notes.listener?.(line);
   }
 }
 
 interface Notes {
+  readonly listener: ((line: LogFields) => void) | undefined;
   authorization?: Authorization;
   readonly fields: LogFields;
   readonly items: AuditItem[];

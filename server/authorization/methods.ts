@@ -85,6 +85,7 @@ const services: Readonly<Record<string, Rules>> = {
     RevokeWITAuthority: operators,
   },
   'sigil.server.v1.Watch': { WatchChanges: agents },
+  'sigil.server.v1.Holdings': { Report: agents },
   'sigil.server.v1.Mesh': {
     WatchTable: agents,
     ReportConnections: agents,

@@ -10,6 +10,8 @@ export async function loadCommands(
     const { createRunCommand } = await import('./run.ts');
     return [createRunCommand(host)];
   }
+  const { consoleCommand } = await import('./console.ts');
+  if (first === 'console') return [consoleCommand(host)];
   const { webhookRun } = await import('./webhook-run.ts');
   if (first === 'webhook') return [webhookRun(host)];
   const [{ completionCommands }, { createRunCommand }, { clientCommands }, ...own] =
@@ -35,6 +37,7 @@ export async function loadCommands(
     backupCommand(host.version),
     createRunCommand(host),
     configShow,
+    consoleCommand(host),
     finishRestoreCommand,
     k8sCheck,
     restoreCommand,

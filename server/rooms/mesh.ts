@@ -12,7 +12,7 @@ export function startMesh(
   context: ServerContext,
   { agents }: AttestationRoom,
   { registrars }: RegistrarRoom,
-): Room {
+): Room & { readonly meshes: readonly ClusterMesh[] } {
   const { clock, config, lifecycle, version } = context;
   const metrics = createMeshMetrics(context.metrics);
   const meshes = registrars.flatMap((registrar) => {
@@ -23,6 +23,7 @@ export function startMesh(
       : new ClusterMesh({ registrar, settings, version, clock, log, metrics });
   });
   return {
+    meshes,
     methods: [
       ...meshAgentMethods(meshes, (call) => agents.selectorsOf(callerIdOf(call)), clock),
       ...meshOperatorMethods(meshes),

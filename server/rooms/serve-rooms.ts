@@ -32,7 +32,7 @@ export function serveRooms(
       adminMethods: rooms.flatMap((room) => room.adminMethods ?? []),
       interceptors: [
         rpcMetrics(metrics, clock),
-        ...(config.auditLog ? [audit.interceptor] : []),
+        ...(config.auditLog || audit.observer ? [audit.interceptor] : []),
         authorizationInterceptor(authorizer, (call, as) => audit.authorized(call, as)),
         rateLimitInterceptor(config.rateLimits, clock),
       ],

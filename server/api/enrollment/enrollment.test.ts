@@ -89,6 +89,7 @@ test('ENR-3 an enrollment token is no credential for any method of agents', asyn
     'NewJWTSVID',
     'PostStatus',
     'RenewAgent',
+    'Report',
     'ReportConnections',
     'SyncAuthorizedEntries',
     'WatchChanges',

@@ -16,7 +16,7 @@ interface End {
   readonly spiffe_id: string;
 }
 
-interface Connection extends Pick<
+export interface Connection extends Pick<
   ConnectionTotal,
   'port' | 'outcome' | 'detail' | 'count' | 'last_seen_ms'
 > {

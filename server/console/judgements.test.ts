@@ -1,0 +1,215 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { test, type TestContext } from 'node:test';
+import { entryDefaults } from '../../common/spiffe/registration-entry.ts';
+import { parseSpiffeId } from '../../common/spiffe/spiffe-id.ts';
+import { silentLogger } from '../../common/log/logger.ts';
+import { noMetrics } from '../../common/telemetry/metrics.ts';
+import { meshNamespace, meshPod } from '../../testkit/mesh-world.ts';
+import { objectOf, registrarWorld, settingsOf } from '../../testkit/registrar.ts';
+import { ClusterMesh, createMeshMetrics } from '../mesh/cluster-mesh.ts';
+import { AgentReports } from './agent-reports.ts';
+import { History } from './history.ts';
+import { answerJson } from './sheets/answer.ts';
+import { takeSurvey, type Sources } from './survey/survey.ts';
+import { seesAll } from './web/login/login.ts';
+import { dayMs, shell } from './wording.ts';
+
+const agentId = parseSpiffeId('spiffe://example.test/spire/agent/k8s_psat/prod/uid-n1');
+const nothing = {
+  roots: [],
+  signers: [],
+  svids: 0,
+  overdue: [],
+  unserved: [],
+  envoys: 0,
+  envoys_behind: [],
+  envoy_faults: [],
+};
+
+/** shop/orders and shop/web are in the mesh, old/cron is outside, and the CA `new` is prepared. */
+async function startWorld(t: TestContext) {
+  const world = registrarWorld(t);
+  const { clock } = world;
+  const settings = settingsOf({ mesh: {} });
+  const meshes: ClusterMesh[] = [];
+  world.put(
+    objectOf('Node', 'n1'),
+    meshNamespace('shop'),
+    objectOf('Namespace', 'old', {}, { labels: { 'sigil/register': 'false' } }),
+    meshPod('shop/orders-1', { address: '10.0.0.1' }),
+    meshPod('shop/web-1', { address: '10.0.0.2' }),
+    meshPod('old/cron-1', { address: '10.0.0.3', mode: 'none' }),
+  );
+  const { registrar, index: entries } = await world.start({
+    settings,
+    prepare: (registrar) =>
+      void meshes.push(
+        new ClusterMesh({
+          registrar,
+          settings: settings.mesh!,
+          version: 'test',
+          clock,
+          log: silentLogger,
+          metrics: createMeshMetrics(noMetrics),
+        }),
+      ),
+  });
+  await world.settle();
+  const selectors = ['cluster:prod', 'agent_node_name:n1', 'agent_node_uid:uid-n1'].map(
+    (value) => ({ type: 'k8s_psat', value }),
+  );
+  const life = { issuedAtMs: clock.now(), notAfterMs: clock.now() + 9 * dayMs };
+  const x509 = {
+    current: { ...life, authorityId: 'old', status: 'active' },
+    next: { ...life, authorityId: 'new', status: 'prepared' },
+  } as const;
+  const sources: Sources = {
+    trustDomain: settings.trustDomain,
+    version: 'test',
+    startedMs: clock.now(),
+    entries,
+    meshes,
+    registrars: [registrar],
+    agents: new Map([
+      [
+        agentId,
+        {
+          spiffeId: agentId,
+          selectors,
+          attestationType: 'k8s_psat',
+          serialNumber: '1',
+          expiresAtMs: life.notAfterMs,
+          newSerialNumber: '',
+          newExpiresAtMs: 0,
+          canReattest: true,
+          agentVersion: 'test',
+        },
+      ],
+    ]),
+    ca: { x509, jwt: x509, failure: undefined, hasUpstream: false },
+    contact: { failure: undefined },
+    bundles: new Map(),
+    relationships: () => [],
+    findFetch: () => undefined,
+    reports: new AgentReports(),
+    history: new History(clock),
+  };
+  const report = (more: object = {}) =>
+    sources.reports.add(agentId, { ...nothing, ...more }, clock.now());
+  report();
+  return {
+    ...world,
+    entries,
+    report,
+    called: (address: string, outcome: string, agoMs = 0) =>
+      meshes[0]!.connections.add('uid-n1', {
+        pod: 'shop/orders-1',
+        address,
+        outcome,
+        port: 8080,
+        own_id: '',
+        peer_id: '',
+        detail: '',
+        count: 1,
+        last_seen_ms: clock.now() - agoMs,
+      }),
+    page: async (path: string, query = '', viewer = seesAll('')) =>
+      answerJson(await takeSurvey(sources, clock.now()), viewer, path, query),
+  };
+}
+
+test('strict gets a yes only with mTLS seen, no plain caller that may be connected, and every agent heard', async (t) => {
+  const { called, page, remove, clock } = await startWorld(t);
+  const answer = async () => /strict\? ([^"]+)/.exec(await page('/namespace', 'id=prod/shop'))?.[1];
+  assert.equal(await answer(), 'Cannot tell');
+  called('10.0.0.2', 'mtls');
+  assert.equal(await answer(), 'Yes');
+  called('10.0.0.3', 'plain', 2 * dayMs);
+  assert.equal(await answer(), 'Not yet');
+  remove('Pod', 'old/cron-1');
+  await clock.advance(100);
+  assert.equal(await answer(), 'Yes');
+  await clock.advance(35_000);
+  assert.equal(await answer(), 'Cannot tell');
+});
+
+test('all is well until an agent falls silent, and then its first X509-SVID is what expires', async (t) => {
+  const { page, report, clock } = await startWorld(t);
+  report({
+    svids: 2,
+    first: { spiffe_id: 'spiffe://example.test/first', expires_at_ms: clock.now() + 5_400_000 },
+  });
+  assert.match(await page('/'), /Everything is well.*leaves out 1 pod on purpose.*"1 h 30 min"/);
+  await clock.advance(35_000);
+  assert.match(
+    await page('/'),
+    /2 things need attention.*What expires.*example.test\/first.*is silent.*"Unknown"/,
+  );
+});
+
+test('a refused call is a problem for a quarter of an hour', async (t) => {
+  const { page, called } = await startWorld(t);
+  called('10.0.0.3', 'refused', 16 * 60_000);
+  assert.match(await page('/'), /Everything is well/);
+  called('10.0.0.3', 'refused');
+  assert.match(await page('/'), /old\/cron-1 → shop\/orders-1/);
+});
+
+test('a pod that registration leaves out is a problem once it asks, and an entry made by hand counts', async (t) => {
+  const { page, report, entries } = await startWorld(t);
+  report({ unserved: [{ pod: 'old/cron-1', description: '', reason: '' }] });
+  assert.match(await page('/'), /1 thing needs attention.*old\/cron-1.*sigil\/register=false/);
+  report();
+  entries.set({
+    ...entryDefaults,
+    id: 'a',
+    spiffeId: parseSpiffeId('spiffe://example.test/cron'),
+    parentId: agentId,
+    selectors: [{ type: 'k8s', value: 'ns:old' }],
+    createdAtMs: 0,
+    revisionNumber: 0,
+  });
+  assert.match(await page('/workloads', 'q=cron'), /"Registered".*example.test\/cron/);
+});
+
+test('activation is offered only while every agent and Envoy is known to have the new root', async (t) => {
+  const { page, report, clock } = await startWorld(t);
+  const isOffered = async () => (await page('/authorities')).includes('activate -authorityID new');
+  assert.equal(await isOffered(), false);
+  report({ roots: ['new'], envoys_behind: ['web'] });
+  assert.equal(await isOffered(), false);
+  report({ roots: ['new'] });
+  assert.equal(await isOffered(), true);
+  await clock.advance(35_000);
+  assert.equal(await isOffered(), false);
+});
+
+test('the viewer of one namespace learns nothing of another', async (t) => {
+  const { page, called, report } = await startWorld(t);
+  called('10.0.0.2', 'handshake_failed');
+  report({ envoy_faults: ['Envoy shop/web-1 refused default'] });
+  for (const [path, id = ''] of [
+    ['/'],
+    ['/search'],
+    ['/traffic'],
+    ['/agents'],
+    ['/agent', agentId],
+    ['/namespace', 'prod/shop'],
+    ['/workload', 'prod/shop/Pod/web-1'],
+    ['/identity', 'spiffe://example.test/ns/shop/sa/web'],
+    ['/call', 'prod shop/Pod/web-1 shop/Pod/orders-1 8080 handshake_failed'],
+  ] as const) {
+    assert.match(await page(path, `id=${id}`), /shop/, path);
+    assert.doesNotMatch(
+      await page(path, `id=${id}`, { name: '', sees_all: false, namespaces: ['prod/old'] }),
+      /shop/,
+      path,
+    );
+  }
+});
+
+test('a name in a printed command stays one word of the shell', () => {
+  const name = `a'b $(echo c) "d";`;
+  assert.equal(execFileSync('sh', ['-c', shell`printf %s ${name}`], { encoding: 'utf8' }), name);
+});

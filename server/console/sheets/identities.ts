@@ -1,0 +1,143 @@
+import type { RegistrationEntry } from '../../../common/spiffe/registration-entry.ts';
+import { selectorText, type Selector } from '../../../common/spiffe/selector.ts';
+import { parentsOf } from '../../registration/placement.ts';
+import { hideTokens } from '../hide-tokens.ts';
+import type { Cell, Section, Sheet } from '../sheet.ts';
+import type { Survey } from '../survey/survey.ts';
+import { count, identityLink, lines, link, shell, span, verdict, words } from '../wording.ts';
+import type { Asked } from './asked.ts';
+import {
+  callList,
+  historyList,
+  identityList,
+  sourceCell,
+  sourceOf,
+  thingColumns,
+  workloadList,
+} from './lists.ts';
+
+export function identities(survey: Survey, asked: Asked): Sheet {
+  return {
+    title: 'Identities',
+    search: 'SPIFFE ID, selector, hint or entry ID',
+    sections: [foundIdentities(survey, asked)],
+    commands: ['sigil-server entry show'],
+  };
+}
+
+export function foundIdentities(survey: Survey, asked: Asked): Section {
+  const textOf = ({ id, hint, selectors }: RegistrationEntry) =>
+    `${id} ${hint} ${selectors.map(shownSelector).join(' ')}`;
+  const found = asked.search(
+    [...survey.identities.keys()],
+    (id) => `${id} ${survey.identities.get(id)?.map(textOf).join(' ') ?? ''}`,
+  );
+  return identityList(asked, 'Identities', survey, found, 'Nothing is registered yet.');
+}
+
+export function identity(survey: Survey, asked: Asked): Sheet | undefined {
+  const { id } = asked;
+  const entries = survey.identities.get(id) ?? [];
+  const calls = survey.calls.filter(
+    ({ newest: { from, to } }) => from.spiffe_id === id || to.spiffe_id === id,
+  );
+  const history = historyList(asked, survey, ({ about }) => about.id === id);
+  const hasTraces =
+    survey.seesAll && id !== '' && (calls.length > 0 || history.table !== undefined);
+  if (entries.length === 0 && !hasTraces) return undefined;
+  const agents = agentsOf(survey, entries);
+  const judge = () => {
+    if (entries.length === 0)
+      return verdict('quiet', 'Not registered', 'No entry has this SPIFFE ID now.');
+    if (!survey.seesAll) return verdict('good', 'Registered');
+    if (agents.length > 0)
+      return verdict('good', 'Registered', `It reaches ${count(agents.length, 'agent')}.`);
+    if (entries.every(({ origin }) => origin?.nodes?.length === 0))
+      return verdict(
+        'quiet',
+        'Unused',
+        'No pod of its service account is on a node, so no agent gets it.',
+      );
+    return verdict(
+      'warn',
+      'Reaches no agent',
+      'Its parent is neither an attested agent nor an entry that leads to one.',
+    );
+  };
+  const parentOf = ({ parentId, origin }: RegistrationEntry): Cell => {
+    if (origin?.nodes !== undefined) return 'the nodes of its pods';
+    const parent = hideTokens(parentId);
+    return (
+      survey.agents.find((one) => one.link.id === parent)?.link ??
+      (survey.identities.has(parent) ? identityLink(parent) : { code: parent })
+    );
+  };
+  return {
+    title: id,
+    kind: 'identity',
+    verdict: judge(),
+    sections: [
+      asked.list('Who can obtain it?', entries, {
+        text: 'Whoever has all the selectors of one entry, below its parent.',
+        columns: {
+          Selectors: ({ selectors }) =>
+            lines(
+              selectors.map((one) => ({ code: shownSelector(one) })),
+              32,
+            ),
+          Parent: parentOf,
+          Entry: (entry) => lines([sourceCell(sourceOf(entry)), { code: entry.id }]),
+          Settings: settingsOf,
+          Created: ({ createdAtMs: atMs }) => ({ atMs }),
+        },
+      }),
+      workloadList(
+        asked,
+        'Workloads',
+        survey.pods.filter(({ ids }) => ids.includes(id)),
+      ),
+      asked.list('Agents that get it', agents, { columns: thingColumns('Agent') }),
+      callList(asked, 'Calls', calls),
+      history,
+    ],
+    commands: ['show', 'explain'].map((verb) => shell`sigil-server entry ${verb} -spiffeID ${id}`),
+  };
+}
+
+function agentsOf(
+  { agents, sources: { entries: index } }: Survey,
+  entries: readonly RegistrationEntry[],
+) {
+  const { parents, aliases } = index.rootsAbove(entries.flatMap(parentsOf));
+  const wanted = [...aliases, ...entries.filter((entry) => index.isAlias(entry))].map(
+    ({ selectors }) => selectors.map(selectorText),
+  );
+  const byFirst = Map.groupBy(wanted, ([first]) => first);
+  return agents.filter(({ agent, isAdmitted }) => {
+    const has = agent.selectors.map(selectorText);
+    const matchesAlias = has.some((one) =>
+      byFirst.get(one)?.some((all) => all.every((text) => has.includes(text))),
+    );
+    return isAdmitted && (parents.has(agent.spiffeId) || matchesAlias);
+  });
+}
+
+function settingsOf(entry: RegistrationEntry): Cell {
+  const settings: (Cell | false)[] = [
+    entry.admin && { tone: 'warn', state: 'Administrator' },
+    entry.downstream && { tone: 'warn', state: 'May become a CA' },
+    entry.expiresAtMs > 0 && words('Expires ', { atMs: entry.expiresAtMs }),
+    entry.x509SvidTtlSeconds > 0 && `X509-SVIDs last ${span(entry.x509SvidTtlSeconds * 1000)}`,
+    entry.hint !== '' && `Hint: ${entry.hint}`,
+    ...entry.federatesWith.map((name) => words('Trusts ', link('partner', name))),
+    ...entry.dnsNames.map((name) => `DNS: ${name}`),
+  ];
+  return lines(
+    settings.filter((one) => one !== false),
+    16,
+  );
+}
+
+/** The value of a variable may be a secret. */
+const shownSelector = (selector: Selector) =>
+  selectorText(selector).replace(/^(docker:env:[^=]*=).*/s, '$1(hidden)');

@@ -1,0 +1,116 @@
+// The tables that several pages have.
+import type { RegistrationEntry } from '../../../common/spiffe/registration-entry.ts';
+import type { Change } from '../history.ts';
+import type { Cell, Link, Section, Verdict } from '../sheet.ts';
+import type { Call } from '../survey/calls.ts';
+import type { SurveyedPod } from '../survey/pods.ts';
+import type { Survey } from '../survey/survey.ts';
+import { badge, identityLink, isTrouble, lines, link, span, verdict } from '../wording.ts';
+import type { Asked } from './asked.ts';
+
+/** Only the verdict of a thing, which has much else that must not travel. */
+export const verdictOf = ({ tone, state, reason }: Verdict) => verdict(tone, state, reason);
+
+export function thingColumns(
+  name: string,
+): Record<string, (thing: Verdict & { readonly link: Link }) => Cell> {
+  return { [name]: (thing) => thing.link, State: badge, Why: ({ reason }) => reason };
+}
+
+/** A workload stands as its worst pod does, which a survey lists first. */
+export function workloadList(
+  asked: Asked,
+  title: string,
+  pods: readonly SurveyedPod[],
+  empty = '',
+): Section {
+  const groups = [...Map.groupBy(pods, ({ workload }) => workload.id).values()] as [
+    SurveyedPod,
+    ...SurveyedPod[],
+  ][];
+  return asked.list(title, groups, {
+    empty,
+    columns: {
+      Workload: ([pod]) => pod.workload,
+      State: ([pod]) => badge(pod.verdict),
+      Pods: (group) => String(group.length),
+      Identity: (group) =>
+        lines([...new Set(group.flatMap(({ ids }) => ids))].map(identityLink), 3),
+      Why: ([pod]) => (pod.verdict.tone === 'good' ? '' : pod.verdict.reason),
+    },
+  });
+}
+
+export function callList(asked: Asked, title: string, calls: readonly Call[], empty = ''): Section {
+  const end = (name: Cell, id: string) => (id === '' ? name : lines([name, identityLink(id)]));
+  return asked.list(title, calls, {
+    empty,
+    columns: {
+      Caller: ({ from, newest }) => end(from, newest.from.spiffe_id),
+      Called: ({ to, newest }) => end(to, newest.to.spiffe_id),
+      Port: ({ newest }) => String(newest.port),
+      Security: badge,
+      Connections: ({ count }) => count.toLocaleString('en'),
+      Last: ({ atMs }) => ({ atMs }),
+      Details: (call) => ({ ...call.link, name: isTrouble(call) ? 'Why?' : 'Show' }),
+    },
+  });
+}
+
+export function identityList(
+  asked: Asked,
+  title: string,
+  survey: Survey,
+  ids: readonly string[],
+  empty = '',
+): Section {
+  const distinct = (id: string, textOf: (entry: RegistrationEntry) => string) => [
+    ...new Set(survey.identities.get(id)?.map(textOf)),
+  ];
+  return asked.list(title, ids.toSorted(), {
+    empty,
+    size: 50,
+    columns: {
+      'SPIFFE ID': identityLink,
+      'Comes from': (id) => lines(distinct(id, sourceOf).map(sourceCell), 3),
+      Entries: (id) => String(survey.identities.get(id)?.length ?? 0),
+      Hint: (id) => lines(distinct(id, ({ hint }) => hint).filter(Boolean), 3),
+    },
+  });
+}
+
+export function historyList(
+  asked: Asked,
+  survey: Survey,
+  matches: (change: Change) => boolean,
+): Section {
+  const started = `this server started, ${span(survey.nowMs - survey.sources.startedMs)} ago`;
+  const changes = asked.search(survey.changes.filter(matches), ({ about, what, who, source }) =>
+    [about.id, what, who, source].join(' '),
+  );
+  return asked.list('History', changes, {
+    empty: `No change on record since ${started}.`,
+    text: `The newest changes since ${started}.`,
+    columns: {
+      When: ({ atMs }) => ({ atMs }),
+      Of: ({ about }) =>
+        about.id === asked.id
+          ? ''
+          : (survey.agents.find((one) => one.link.id === about.id)?.link ?? about),
+      What: ({ what }) => what,
+      By: ({ who, source }) =>
+        who ?? (source === undefined ? 'automatic, or through another server' : sourceCell(source)),
+    },
+  });
+}
+
+/** `CLUSTER/KIND/NAME`; empty for an entry made through the API. */
+export const sourceOf = ({ origin }: RegistrationEntry) =>
+  origin ? `${origin.owner}/${origin.source}` : '';
+
+export function sourceCell(source: string): Cell {
+  const name = source.slice(source.indexOf('/') + 1);
+  return name.startsWith('Cluster')
+    ? link('resource', source, name)
+    : name.replace('/', ' ') || 'Command line or API';
+}

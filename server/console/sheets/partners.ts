@@ -1,0 +1,67 @@
+import { hideTokens } from '../hide-tokens.ts';
+import type { Section, Sheet } from '../sheet.ts';
+import type { Survey } from '../survey/survey.ts';
+import { lines, shell } from '../wording.ts';
+import type { Asked } from './asked.ts';
+import { historyList, identityList, thingColumns, verdictOf } from './lists.ts';
+
+export function partners(survey: Survey, asked: Asked): Sheet {
+  return {
+    title: 'Partners',
+    search: 'Trust domain or state',
+    sections: [foundPartners(survey, asked)],
+    commands: ['sigil-server federation list', 'sigil-server bundle list'],
+  };
+}
+
+export function foundPartners(survey: Survey, asked: Asked): Section {
+  return asked.list(
+    'Partners',
+    asked.search(survey.partners, ({ name, state }) => `${name} ${state}`),
+    {
+      empty: 'This trust domain federates with no other.',
+      columns: {
+        ...thingColumns('Trust domain'),
+        'Last root ends': ({ expiresAtMs: atMs }) => (atMs > 0 ? { atMs } : ''),
+      },
+    },
+  );
+}
+
+export function partner(survey: Survey, asked: Asked): Sheet | undefined {
+  const found = survey.partners.find(({ name }) => name === asked.id);
+  if (found === undefined) return undefined;
+  const { name, relationship, endpoint, roots } = found;
+  const trusting = new Set(
+    [...survey.sources.entries.federatingWith(name)].map(({ spiffeId }) => hideTokens(spiffeId)),
+  );
+  const resources = survey.resources.filter(
+    ({ resource }) => resource.federation?.relationship.trustDomain === name,
+  );
+  return {
+    title: name,
+    kind: 'partner',
+    verdict: verdictOf(found),
+    facts: [
+      ['Bundle endpoint', endpoint && { code: endpoint }],
+      ['Profile', relationship?.bundleEndpointProfile.name ?? ''],
+      ['Comes from', lines(resources.map(({ link }) => link))],
+    ],
+    sections: [
+      asked.list('Roots', roots, {
+        empty: 'None, so no X509-SVID of this partner is accepted.',
+        columns: {
+          Subject: ({ subject }) => subject,
+          'Key ID': ({ subjectKeyId: code }) => ({ code }),
+          Expires: ({ notAfterMs: atMs }) => ({ atMs }),
+        },
+      }),
+      identityList(asked, 'Who trusts it?', survey, [...trusting], 'No entry federates with it.'),
+      historyList(asked, survey, ({ about }) => about.id === name),
+    ],
+    commands: [
+      ...(relationship ? [shell`sigil-server federation show -trustDomain ${name}`] : []),
+      shell`sigil-server bundle list -id spiffe://${name}`,
+    ],
+  };
+}

@@ -1,0 +1,147 @@
+import { explainCall } from '../../mesh/report/explain-call.ts';
+import type { Section, Sheet } from '../sheet.ts';
+import { nameOfEnd, type Call } from '../survey/calls.ts';
+import type { Survey } from '../survey/survey.ts';
+import { badge, count, identityLink, lines, sentence, shell, verdict } from '../wording.ts';
+import type { Asked } from './asked.ts';
+import { callList, verdictOf, workloadList } from './lists.ts';
+
+export function traffic(survey: Survey, asked: Asked): Sheet {
+  const title = 'Traffic';
+  if (survey.sources.meshes.length === 0)
+    return {
+      title,
+      sections: [],
+      verdict: verdict(
+        'quiet',
+        'This server runs no mesh',
+        'Only the sidecars that Sigil injects in Kubernetes report their connections. See docs/mesh.md.',
+      ),
+    };
+  const calls = asked.search(
+    survey.calls,
+    ({ link, state, from, to }) => `${link.id} ${state} ${nameOfEnd(from)} ${nameOfEnd(to)}`,
+  );
+  const namespaces = asked.search(
+    survey.namespaces.filter(({ mode }) => mode !== undefined),
+    ({ link }) => link.id,
+  );
+  return {
+    title,
+    search: 'Namespace, workload, SPIFFE ID, or “plain”',
+    sections: [
+      mapOf(calls),
+      asked.list('May I switch to strict?', namespaces, {
+        empty: 'No namespace with pods has the label sigil/mesh.',
+        size: 10,
+        columns: {
+          Namespace: ({ link }) => link,
+          Mode: ({ mode = '' }) => mode,
+          Answer: badge,
+          Why: ({ reason }) => reason,
+        },
+      }),
+      callList(asked, 'Calls', calls, noCalls),
+    ],
+    commands: survey.sources.meshes.map(
+      ({ name }) => shell`sigil-server mesh connections -cluster ${name}`,
+    ),
+  };
+}
+
+export function namespace(survey: Survey, asked: Asked): Sheet | undefined {
+  const found = survey.namespaces.find(({ link }) => link.id === asked.id);
+  if (found === undefined) return undefined;
+  const { name, cluster, mode, tone } = found;
+  const calls = survey.calls.filter(({ namespaces }) => namespaces.includes(asked.id));
+  const code = shell`kubectl label namespace ${name} sigil/mesh=strict --overwrite\nkubectl -n ${name} rollout restart deployment,statefulset,daemonset`;
+  return {
+    title: found.link.name,
+    kind: 'namespace',
+    verdict: {
+      ...verdictOf(found),
+      ...(mode === 'permissive' && { state: `May I switch to strict? ${found.state}` }),
+    },
+    sections: [
+      { title: 'To switch', ...(mode === 'permissive' && tone === 'good' && { code }) },
+      mapOf(calls),
+      callList(asked, 'Calls', calls, noCalls),
+      workloadList(asked, 'Workloads', found.pods),
+    ],
+    commands: ['status', 'connections'].map(
+      (what) => shell`sigil-server mesh ${what} -cluster ${cluster.name} -namespace ${name}`,
+    ),
+  };
+}
+
+export function call(survey: Survey, asked: Asked): Sheet | undefined {
+  const found = survey.calls.find(({ link }) => link.id === asked.id);
+  const mesh = found?.cluster.mesh;
+  if (found === undefined || mesh === undefined) return undefined;
+  const { from, to, port, detail } = found.newest;
+  const { pods, services } = mesh.objects;
+  const podOf = (end: typeof from) =>
+    pods.get(end.name) ?? pods.values().find(({ workload }) => workload === end.workload);
+  const [caller, called] = [podOf(from), to.kind === 'service' ? services.get(to.name) : podOf(to)];
+  const shown = (id: string) => (id === '' ? 'showed no certificate' : identityLink(id));
+  return {
+    title: `${nameOfEnd(found.from)} → ${nameOfEnd(found.to)}`,
+    kind: 'call',
+    verdict: verdictOf(found),
+    facts: [
+      ['Caller', lines([found.from, shown(from.spiffe_id)])],
+      ['Called', lines([found.to, shown(to.spiffe_id)])],
+      ['Port', String(port)],
+      ['Last seen', { atMs: found.atMs }],
+      ['Envoy says', detail],
+    ],
+    sections: [
+      asked.list(
+        'What would a new call do?',
+        caller && called ? explainCall(mesh, caller, called) : [],
+        {
+          empty: 'Unknown: one end is not a running pod or a Service of this cluster.',
+          columns: {
+            Through: ({ via }) => via,
+            Outcome: ({ outcome }) => badge(forecasts[outcome]),
+            Why: ({ message }) => sentence(message),
+          },
+        },
+      ),
+    ],
+    commands: [
+      caller && called
+        ? shell`sigil-server mesh explain -cluster ${mesh.name} -from ${caller.key} -to ${called.key}`
+        : shell`sigil-server mesh connections -cluster ${mesh.name}`,
+    ],
+  };
+}
+
+/** One arrow for each pair, as its worst call. */
+function mapOf(calls: readonly Call[]): Section {
+  const title = 'Who talks to whom?';
+  const pairs = Map.groupBy(
+    calls.filter(({ isPast }) => !isPast),
+    ({ from, to }) => `${nameOfEnd(from)} ${nameOfEnd(to)}`,
+  );
+  if (pairs.size === 0) return { title };
+  return {
+    title,
+    text:
+      pairs.size > mostArrows
+        ? `${mostArrows} of ${count(pairs.size, 'pair')}, the worst first. The table has them all.`
+        : '',
+    map: [...pairs.values().take(mostArrows)]
+      .flatMap((group) => group.slice(0, 1))
+      .map(({ from, to, tone, state }) => ({ from, to, tone, state })),
+  };
+}
+
+const mostArrows = 24;
+const noCalls = 'No sidecar has reported a connection to this server yet.';
+const forecasts = {
+  mtls: verdict('good', 'mTLS'),
+  plain: verdict('warn', 'Plain'),
+  refused: verdict('bad', 'Refused'),
+  reset: verdict('bad', 'Reset'),
+};

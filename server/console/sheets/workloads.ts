@@ -1,0 +1,86 @@
+import { plainAccess } from '../../mesh/report/standing.ts';
+import { explainPod } from '../../registrar/report/explain-pod.ts';
+import type { Section, Sheet } from '../sheet.ts';
+import { toneOfReason, type Survey } from '../survey/survey.ts';
+import { badge, identityLink, lines, link, sentence, shell } from '../wording.ts';
+import type { Asked } from './asked.ts';
+import { callList, historyList, sourceCell, workloadList } from './lists.ts';
+
+export function workloads(survey: Survey, asked: Asked): Sheet {
+  return {
+    title: 'Workloads',
+    search: 'Workload, pod, node, SPIFFE ID or state',
+    sections: [foundWorkloads(survey, asked)],
+    commands: ['kubectl get pods --all-namespaces', 'sigil-server mesh status'],
+  };
+}
+
+export function foundWorkloads({ pods }: Survey, asked: Asked): Section {
+  const found = asked.search(
+    pods,
+    ({ workload: { name }, pod, ids, verdict }) =>
+      `${name} ${pod.key} ${pod.node} ${ids.join(' ')} ${verdict.state}`,
+  );
+  return workloadList(
+    asked,
+    'Workloads',
+    found,
+    'This server knows no pods. Workloads outside Kubernetes appear under Identities.',
+  );
+}
+
+export function workload(survey: Survey, asked: Asked): Sheet | undefined {
+  const pods = survey.pods.filter((pod) => pod.workload.id === asked.id);
+  const [worst] = pods;
+  if (worst === undefined) return undefined;
+  const { cluster, pod, meshPod } = worst;
+  const ids = new Set(pods.flatMap((one) => one.ids));
+  const calls = survey.calls.filter(({ from, to }) =>
+    [from, to].some((end) => typeof end !== 'string' && end.id === asked.id),
+  );
+  const account = `${cluster.name}/ServiceAccount/${pod.account}`;
+  return {
+    title: worst.workload.name,
+    kind: 'workload',
+    verdict: worst.verdict,
+    facts: [
+      ['Kind', asked.id.split('/').at(-2) ?? ''],
+      ['Namespace', link('namespace', worst.namespace, pod.namespace)],
+      ['Registered as', lines([...ids].map(identityLink))],
+      ['Accepts plain clients on', meshPod ? plainAccess(meshPod) || 'no port' : ''],
+      [
+        'Labels',
+        lines(
+          Object.entries(pod.metadata.labels ?? {}).map(([key, value]) => ({
+            code: `${key}=${value}`,
+          })),
+        ),
+      ],
+    ],
+    sections: [
+      asked.list('What gives it an identity?', explainPod(cluster.situation, pod), {
+        columns: {
+          Source: ({ source }) => sourceCell(`${cluster.name}/${source}`),
+          Result: ({ reason }) => ({ tone: toneOfReason(reason), state: reason }),
+          Detail: ({ reason, message }) =>
+            reason === 'Registered' ? identityLink(message) : sentence(message),
+        },
+      }),
+      asked.list('Pods', pods, {
+        columns: {
+          Pod: (one) => one.pod.metadata.name,
+          State: (one) => badge(one.verdict),
+          Agent: (one) => one.agent?.link ?? 'none',
+          Created: (one) => (one.meshPod ? { atMs: one.meshPod.createdMs } : ''),
+          Why: ({ verdict: { reason } }) => (reason === worst.verdict.reason ? '' : reason),
+        },
+      }),
+      callList(asked, 'Calls', calls),
+      historyList(asked, survey, ({ about, source }) => ids.has(about.id) || source === account),
+    ],
+    commands: [
+      shell`sigil-server entry explain -cluster ${cluster.name} -pod ${pod.key}`,
+      shell`sigil-agent explain -pod ${pod.key}  # on node ${pod.node}`,
+    ],
+  };
+}

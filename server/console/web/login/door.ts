@@ -1,0 +1,115 @@
+import type { Clock } from '../../../../common/clock/clock.ts';
+import { messageOf } from '../../../../common/errors/spiffe-error.ts';
+import type { HttpAnswer, HttpRequest } from '../../../../common/http/http-server.ts';
+import type { Logger } from '../../../../common/log/logger.ts';
+import type { Viewer } from '../../sheet.ts';
+import { sentence, verdict } from '../../wording.ts';
+import { framed } from '../frame.ts';
+import { html } from '../html.ts';
+import { verdictView } from '../sheet-view.ts';
+import type { Login } from './login.ts';
+import { isRefusal, Sessions } from './sessions.ts';
+
+interface DoorOptions {
+  readonly login: Login;
+  readonly url: URL | undefined;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Signs in and out, by cookies. */
+export class Door {
+  readonly #options: DoorOptions;
+  readonly #sessions: Sessions;
+  #attempts = 0;
+
+  constructor(options: DoorOptions) {
+    this.#options = options;
+    this.#sessions = new Sessions(options.clock);
+  }
+
+  /** Who asks, or else the answer for them. */
+  async admit(request: HttpRequest): Promise<Viewer | HttpAnswer> {
+    const { path, query, method } = request;
+    if (path === '/login' || path === '/login/begin') return this.#signIn(request);
+    const id = this.#cookie(request, 'session');
+    if (path === '/logout' && method === 'POST') {
+      this.#sessions.close(id.value);
+      return redirect('/', id.set('', 0));
+    }
+    return (
+      (await this.#sessions.findViewer(id.value)) ??
+      this.#invitation(query ? `${path}?${query}` : path)
+    );
+  }
+
+  async #signIn(request: HttpRequest): Promise<HttpAnswer> {
+    const { login, log } = this.#options;
+    const pending = this.#cookie(request, 'login');
+    const [query, form, kept] = [
+      new URLSearchParams(request.query),
+      new URLSearchParams(Buffer.from(request.body).toString()),
+      new URLSearchParams(pending.value),
+    ];
+    const wanted = form.get('next') ?? query.get('next') ?? kept.get('next') ?? '';
+    const next = /^\/[a-z]*(\?[!-~]{0,2000})?$/.test(wanted) ? wanted : '/';
+    // Anybody can try, and each try is a call to Kubernetes or the provider.
+    if (this.#attempts >= attemptsAtOnce)
+      return { ...this.#invitation(next, 'too many are signing in; try again'), status: 429 };
+    this.#attempts++;
+    try {
+      if (request.path === '/login/begin' && login.begin !== undefined) {
+        const { url, memo } = await login.begin();
+        return redirect(url, pending.set(new URLSearchParams({ memo, next }).toString(), 600_000));
+      }
+      const grant = await login.finish({ query, form, memo: kept.get('memo') ?? '' });
+      log.info('Signed in', { name: grant.viewer.name, address: request.address });
+      return redirect(
+        next,
+        this.#cookie(request, 'session').set(this.#sessions.open(grant), grant.lifeMs),
+      );
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      return this.#invitation(next, messageOf(error));
+    } finally {
+      this.#attempts--;
+    }
+  }
+
+  #invitation(next: string, refusal?: string): HttpAnswer {
+    return framed(
+      { status: 401, title: 'Sign in' },
+      html`<h1>Sign in</h1>`,
+      refusal && verdictView(verdict('bad', 'Not signed in', sentence(refusal))),
+      html`<div class="card">${this.#options.login.invite(next)}</div>`,
+    );
+  }
+
+  /** Named by the port, because browsers share cookies among the consoles on localhost. */
+  #cookie({ host, cookie = '' }: HttpRequest, purpose: string) {
+    const { url } = this.#options;
+    const isSecure = url?.protocol === 'https:' && url.host === host;
+    const start = `${isSecure ? '__Host-' : ''}sigil-${purpose}${/:(\d+)$/.exec(host)?.[1] ?? ''}=`;
+    return {
+      value:
+        cookie
+          .split('; ')
+          .find((one) => one.startsWith(start))
+          ?.slice(start.length) ?? '',
+      set: (value: string, lifeMs: number) =>
+        `${start}${value}; Path=/; Max-Age=${lifeMs / 1000}; HttpOnly; SameSite=Lax${isSecure ? '; Secure' : ''}`,
+    };
+  }
+}
+
+function redirect(location: string, cookie: string): HttpAnswer {
+  return {
+    status: 303,
+    contentType: 'text/plain',
+    body: '',
+    location,
+    headers: { 'set-cookie': cookie },
+  };
+}
+
+const attemptsAtOnce = 4;

@@ -1,0 +1,10 @@
+// What the console uses of Preact; tsconfig.json leads here. Preact's own types would declare the globals of a
+// browser, such as `name` and `status`, in every file of the project.
+export interface VNode {
+  readonly type: unknown;
+  readonly props: object;
+}
+
+export type ComponentChildren = VNode | string | false | undefined | readonly ComponentChildren[];
+
+export function h(type: string, props: object, ...children: ComponentChildren[]): VNode;

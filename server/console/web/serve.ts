@@ -1,0 +1,83 @@
+import { randomBytes } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import type { Clock } from '../../../common/clock/clock.ts';
+import { messageOf, SpiffeError } from '../../../common/errors/spiffe-error.ts';
+import { createHttpServer } from '../../../common/http/http-server.ts';
+import type { Logger } from '../../../common/log/logger.ts';
+import { dialUnix } from '../../../common/rpc/client/rpc-channel.ts';
+import type { Init, Method } from '../../../common/rpc/contract.ts';
+import { consoleService } from '../../../common/rpc/services/server-console.ts';
+import { Secret } from '../../../common/secret/secret.ts';
+import { hostAndPort } from '../../../common/text/host-port.ts';
+import type { Answer } from '../sheet.ts';
+import { kubernetesLogin } from './login/kubernetes.ts';
+import { linkLogin } from './login/link.ts';
+import type { Login } from './login/login.ts';
+import type { ConsoleSettings } from './settings.ts';
+import { createSite } from './site.ts';
+
+/** Listens, whether the server runs or not. `address` is what to open in a browser. Throws UNAVAILABLE. */
+export async function serveConsole(settings: ConsoleSettings, clock: Clock, log: Logger) {
+  const { address: host, port, url, socketPath } = settings;
+  const key = randomBytes(18).toString('base64url');
+  const site = createSite({
+    ask: async (question) =>
+      JSON.parse((await call(socketPath, consoleService.GetSheet, question)).json) as Answer,
+    login: await loginOf(settings, key),
+    url,
+    clock,
+    log,
+  });
+  // Behind a proxy everybody has one address.
+  const server = await createHttpServer({
+    host,
+    port,
+    routes: {},
+    fallback: site,
+    acceptBodies: true,
+    longestBodyBytes: 16_384,
+    mostConnectionsPerAddress: 256,
+    log,
+  });
+  const origin = url?.origin ?? `http://${hostAndPort(host, server.port)}`;
+  return {
+    address: settings.login === 'link' ? `${origin}/login?key=${key}` : origin,
+    close: () => server.close(),
+  };
+}
+
+async function loginOf(
+  { login, oidc, oidcClientSecretFile: file, cluster, socketPath }: ConsoleSettings,
+  key: string,
+): Promise<Login | undefined> {
+  if (login === 'none') return undefined;
+  if (login === 'kubernetes')
+    return kubernetesLogin((token) =>
+      call(socketPath, consoleService.ReviewViewer, { cluster, token }),
+    );
+  if (oidc === undefined) return linkLogin(key);
+  const { oidcLogin } = await import('./login/oidc.ts');
+  return oidcLogin({ ...oidc, clientSecret: file === '' ? undefined : await readSecret(file) });
+}
+
+async function readSecret(file: string): Promise<Secret<string>> {
+  try {
+    return new Secret((await readFile(file, 'utf8')).trim());
+  } catch (error) {
+    throw new SpiffeError('INVALID_ARGUMENT', `-oidcClientSecretFile: ${messageOf(error)}`);
+  }
+}
+
+/** On a connection of its own: a kept one would back off, and call a server dead that is back. */
+async function call<Request, Response>(
+  socketPath: string,
+  method: Method<Request, Response>,
+  request: Init<Request>,
+): Promise<Response> {
+  const channel = dialUnix(socketPath);
+  try {
+    return await channel.unary(method, request, { timeoutMs: 20_000 });
+  } finally {
+    channel.close();
+  }
+}

@@ -1,0 +1,99 @@
+import { repeat } from '../../common/lifecycle/repeat.ts';
+import { createCallerReader } from '../../common/peertracker/peer-tracker.ts';
+import { serveUnary } from '../../common/rpc/serve.ts';
+import { createRpcServer } from '../../common/rpc/server/rpc-server.ts';
+import { holdingsService } from '../../common/rpc/services/server-console.ts';
+import { callerIdOf } from '../authorization/caller.ts';
+import { AgentReports } from '../console/agent-reports.ts';
+import { History, makesHistory } from '../console/history.ts';
+import type { Sources } from '../console/survey/survey.ts';
+import { surveyAuthorities, surveyPartners } from '../console/survey/trust.ts';
+import type { ServerContext } from '../context.ts';
+import type { Memory } from '../memory/memory.ts';
+import type { Room } from './room.ts';
+
+/** With `console_socket_path`: keeps the reports of agents and a history, and serves the console on that socket. */
+export function startConsole(
+  context: ServerContext,
+  memory: Memory,
+  parts: Pick<Sources, 'ca' | 'findFetch' | 'registrars' | 'meshes'>,
+): Room {
+  const { clock, config, lifecycle, metrics, version } = context;
+  const { consoleSocketPath: path, trustDomain } = config;
+  if (path === undefined)
+    return { methods: [serveUnary(holdingsService.Report, () => Promise.resolve({}))] };
+  const log = context.log.child({ subsystem_name: 'console' });
+  const reports = new AgentReports();
+  const sources: Sources = {
+    ...memory,
+    ...parts,
+    trustDomain,
+    version,
+    reports,
+    startedMs: clock.now(),
+    history: new History(clock),
+    relationships: () => [...memory.relationships.values(), ...config.federation.federatesWith],
+  };
+  keepRecords({ ...context, log }, memory, sources);
+  return {
+    methods: [
+      serveUnary(holdingsService.Report, (report, call) =>
+        Promise.resolve({
+          next_in_ms: reports.add(
+            callerIdOf(call),
+            report,
+            clock.now(),
+            call.peer.kind === 'remote' ? call.peer.address : '',
+          ),
+        }),
+      ),
+    ],
+    async onServing() {
+      const { consoleApi } = await import('../api/console/console-api.ts');
+      // The socket has no other methods, so its file mode is all the authorization.
+      const server = createRpcServer({
+        methods: consoleApi(sources, clock),
+        interceptors: [],
+        log,
+        clock,
+        metrics,
+      });
+      lifecycle.defer('console socket', () => server.close({ graceMs: 1_000 }));
+      await server.listenUnix({
+        path,
+        mode: 0o770,
+        folderMode: 0o750,
+        trackPeers: createCallerReader(),
+      });
+      log.info('Serving the console', { address: path, network: 'unix' });
+    },
+  };
+}
+
+function keepRecords(
+  { audit, clock, lifecycle, log }: ServerContext,
+  memory: Memory,
+  sources: Sources,
+): void {
+  const { history, reports } = sources;
+  const onFailure = (error: unknown) => log.warn('Failed to keep the history', { error });
+  const compare = () =>
+    history.compare([...surveyAuthorities(sources), ...surveyPartners(sources, clock.now())]);
+  const note = async (line: Readonly<Record<string, unknown>>, startedMs: number) => {
+    if (line['status'] === 'success' && !/(Entry|Agent)$/.test(String(line['method']))) {
+      await memory.follower.catchUp();
+      compare();
+    }
+    history.audited(line, startedMs);
+  };
+  compare();
+  memory.entries.listen((before, after) => history.entryChanged(before, after));
+  audit.observer = (method) => {
+    const startedMs = clock.now();
+    return makesHistory(method) ? (line) => void note(line, startedMs).catch(onFailure) : undefined;
+  };
+  void repeat({ clock, everyMs: 10_000, signal: lifecycle.signal, onFailure }, () => {
+    compare();
+    reports.keepOnly(memory.agents);
+  });
+}
