@@ -32,7 +32,7 @@ RUN ln -s /opt/sigil/dist/agent/main.js /usr/local/bin/sigil-agent \
  && ln -s /opt/sigil/dist/server/main.js /usr/local/bin/sigil-server
 
 FROM sigil AS server
-RUN install -d -o 65532 -g 65532 /var/lib/sigil /run/sigil
+RUN install -d -o 65532 -g 65532 /var/lib/sigil /run/sigil /run/sigil-console
 USER 65532:65532
 ENTRYPOINT ["/usr/local/bin/sigil-server"]
 CMD ["run", "-config", "/etc/sigil/server.conf"]

@@ -72,6 +72,23 @@ services:
       - ./compose/${SIGIL_SERVER_CONF:-server.conf}:/etc/sigil/server.conf:ro
       - server-data:/var/lib/sigil
       - server-socket:/run/sigil
+      - console-socket:/run/sigil-console
+
+  # Prints the link that signs you in: `docker compose logs console`.
+  console:
+    <<: *defaults
+    image: ${SIGIL_SERVER_IMAGE:-sigil-server:0.1.0}
+    read_only: true
+    command:
+      - console
+      - -socketPath=/run/sigil-console/api.sock
+      - -address=0.0.0.0
+      - -url=http://localhost:${SIGIL_CONSOLE_PORT:-8090}
+    ports: ['127.0.0.1:${SIGIL_CONSOLE_PORT:-8090}:8090']
+    volumes: ['console-socket:/run/sigil-console:ro']
+    depends_on:
+      server:
+        condition: service_healthy
 
   # Hands the agent a join token and the trust bundle, and registers compose/entries.json. Ends when that is done.
   register:
@@ -211,6 +228,7 @@ volumes:
   postgres-data:
   prometheus-data:
   server-socket:
+  console-socket:
   bootstrap:
   agent-data:
   agent-socket:

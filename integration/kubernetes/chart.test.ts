@@ -95,6 +95,7 @@ suite('the chart', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
     'agent.resources.limit.cpu=1': /\/agent\/resources.*'limit' not allowed/,
     'trustDomain=spiffe://a.test': /\/trustDomain.*does not match/,
     'server.image.digest=abc': /\/server\/image\/digest.*does not match/,
+    'console.oidc.issuer=https://id.test': /needs console.url/,
     'ha.enabled=true': /ha.enabled: needs postgres.secret/,
     'server.enabled=false': /agent.serverAddress: is required/,
     'metrics.podMonitor.enabled=true': /needs metrics.enabled/,

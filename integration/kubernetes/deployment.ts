@@ -48,10 +48,13 @@ export class Deployment {
   }
 
   /**
-   * A cluster of two nodes as kubeadm leaves it, with what the pages take for granted: a default storage class, and the
+   * A cluster as kubeadm leaves it, with what the pages take for granted: a default storage class, and the
    * images that the manifests name.
    */
-  static async startLikeKubeadm(more: readonly Image[] = ['postgres']): Promise<Deployment> {
+  static async startLikeKubeadm(
+    more: readonly Image[] = ['postgres'],
+    nodes: 1 | 2 = 2,
+  ): Promise<Deployment> {
     const cluster = await startCluster(2, {
       like: 'kubeadm',
       images: ['sigil', 'envoy', 'kubectl', ...more],
@@ -59,7 +62,7 @@ export class Deployment {
     });
     const deployment = new Deployment(cluster);
     try {
-      await cluster.join();
+      if (nodes === 2) await cluster.join();
       await cluster.apply({
         apiVersion: 'storage.k8s.io/v1',
         kind: 'StorageClass',

@@ -198,6 +198,19 @@ mesh:
       seccompProfile: { type: RuntimeDefault }
     securityContext: *restricted
 
+# docs/console.md. A second container in the server's pod.
+console:
+  enabled: false
+  # Such as https://sigil.example.org: makes the Service sigil-console for your ingress. Empty is kubectl port-forward only.
+  url: ''
+  # Peers that may connect to that Service.
+  from: [{ namespaceSelector: {} }]
+  # Replaces the login by Kubernetes. allow has CLAIM=VALUE; secret, if the provider needs one, has the key client_secret.
+  oidc: { issuer: '', clientID: '', allow: [], scope: openid email, secret: '' }
+  resources:
+    requests: { cpu: 10m, memory: 96Mi }
+    limits: { memory: 512Mi }
+
 # More clusters under this server, by name: kubeconfigSecret, and optionally namespace, registration (as settings above) and mesh (false for none).
 clusters: {}
 

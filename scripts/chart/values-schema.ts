@@ -124,6 +124,19 @@ export const valuesSchema = z.strictObject({
       image: true,
     }),
   }),
+  console: block({
+    enabled: flag,
+    url: text.regex(/^(https:\/\/[\w.-]+(:\d{1,5})?\/?)?$/),
+    from: foreigns.min(1),
+    oidc: block({
+      issuer: text.regex(/^(https:\/\/[\w.-]+(:\d{1,5})?(\/\S*)?)?$/),
+      clientID: text,
+      allow: z.array(text.regex(/^[^=]+=.+$/)),
+      scope: text,
+      secret: text,
+    }),
+    resources: limits.resources,
+  }),
   clusters: z.record(
     label,
     block({ namespace: label, registration, mesh: flag }).extend({ kubeconfigSecret: segment }),

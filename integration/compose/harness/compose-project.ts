@@ -37,6 +37,7 @@ export class ComposeProject {
     this.#env = {
       ...standIns(),
       // Any free port: projects do not meet.
+      SIGIL_CONSOLE_PORT: '0',
       SIGIL_PORT: '127.0.0.1:0',
       ...(socket === undefined ? {} : { SIGIL_DOCKER_SOCKET: socket }),
       ...env,

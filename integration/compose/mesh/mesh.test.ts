@@ -13,7 +13,7 @@ const both = {
   body: '{"frontend":"spiffe://compose.test/frontend","backend":"spiffe://compose.test/backend"}',
 };
 const mesh = new ComposeProject('sigil-mesh', { files: ['integration/compose/mesh/third.yml'] });
-const everyday = ['frontend', 'frontend-sidecar', 'backend', 'backend-sidecar'];
+const everyday = ['frontend', 'frontend-sidecar', 'backend', 'backend-sidecar', 'console'];
 let frontend = '';
 
 before(async () => {
@@ -27,6 +27,15 @@ after(async () => {
 
 test('two containers speak mTLS: each side verified the other', async () => {
   assert.deepEqual(await ask(`http://${await mesh.published('frontend', 8080)}/`), both);
+});
+
+test('the console prints a link that shows the identities', async () => {
+  const [, path = ''] = /localhost:\d+(\S+)/.exec(await mesh.logged('console', /is at/)) ?? [];
+  const origin = `http://${await mesh.published('console', 8090)}`;
+  const { headers } = await fetch(origin + path, { redirect: 'manual' });
+  const cookie = headers.get('set-cookie')?.split(';')[0] ?? '';
+  const page = await fetch(`${origin}/identities`, { headers: { cookie } });
+  assert.match(await page.text(), /compose.test%2Fbackend/);
 });
 
 test('a second `docker compose up --wait` changes nothing', async () => {

@@ -47,3 +47,7 @@ networkPolicy:
 metrics:
   enabled: true
   podMonitor: { enabled: true, labels: { release: prometheus } }
+console:
+  enabled: true
+  url: https://sigil.example.org
+  oidc: { issuer: 'https://id.example.org', clientID: sigil, allow: [groups=ops], secret: oidc }

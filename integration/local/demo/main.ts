@@ -3,6 +3,7 @@
 import { inspect } from 'node:util';
 import { startAgent, type RunningAgent } from '../harness/agent.ts';
 import { envoyBinary } from '../../../testkit/envoy-binary.ts';
+import { consoleSetting, startConsole } from '../harness/console.ts';
 import { RotationWatch } from '../harness/rotations.ts';
 import { eventually, when } from '../harness/poll.ts';
 import { startServer, type RunningServer } from '../harness/server.ts';
@@ -33,7 +34,7 @@ const workspace = new Workspace('sigil-demo-');
 try {
   const story = new Story();
   const { result, keep } = await tell(story);
-  if (options.keep) tellHowToLook(story, keep);
+  if (options.keep) tellHowToLook(story, keep, await startConsole(workspace));
   if (options.json) process.stdout.write(`${JSON.stringify(result)}\n`);
   if (options.keep) await Promise.race(workspace.processes.map((one) => one.exited));
   const isGood = result.failed === 0 && result.unregistered === 'refused';
@@ -93,7 +94,8 @@ async function tell(story: Story): Promise<{ result: Result; keep: Running }> {
 
 async function tellServer(story: Story): Promise<RunningServer> {
   story.chapter('Starting sigil-server: embedded SQLite, its own CA');
-  const server = await startServer(workspace, { trustDomain });
+  const settings = options.keep ? [consoleSetting(workspace)] : [];
+  const server = await startServer(workspace, { trustDomain, settings });
   story.row('server', `trust domain ${trustDomain}`, `port ${server.port}`);
   return server;
 }
@@ -170,8 +172,9 @@ async function tellStranger(
   return refusal;
 }
 
-function tellHowToLook(story: Story, { server, agent, pair }: Running): void {
+function tellHowToLook(story: Story, { server, agent, pair }: Running, link: string): void {
   story.chapter('Everything keeps running; Ctrl-C ends it and removes the folder');
+  story.line(`${link}  # the console, for your browser`);
   story.line(`curl -i http://127.0.0.1:${pair.ports.fresh}/          # through both sidecars`);
   story.line(`curl -s http://127.0.0.1:${pair.web.admin.port}/certs        # what web holds`);
   story.line(`curl -s http://127.0.0.1:${pair.orders.admin.port}/config_dump  # orders, whole`);

@@ -25,6 +25,9 @@ spec:
     {{- if .Values.metrics.enabled }}
     - {{ $metrics }}
     {{- end }}
+    {{- if and .Values.console.enabled .Values.console.url }}
+    - { from: {{ toJson .Values.console.from }}, ports: [{ port: console }] }
+    {{- end }}
     {{- with .Values.networkPolicy.serverIngress }}{{ toYaml . | nindent 4 }}{{ end }}
 {{- end }}
 ---

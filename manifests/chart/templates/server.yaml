@@ -111,6 +111,10 @@ spec:
             - { name: cluster-{{ $name }}, mountPath: /run/sigil/clusters/{{ $name }}, readOnly: true }
             {{- end }}
             {{- with $server.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+            {{- if .Values.console.enabled }}
+            - { name: console, mountPath: /run/sigil/console }
+        {{- include "sigil.console" . | nindent 8 }}
+            {{- end }}
       volumes:
         - name: config
           configMap: { name: sigil-server }
@@ -131,6 +135,14 @@ spec:
         {{- range $name, $cluster := .Values.clusters }}
         - name: cluster-{{ $name }}
           secret: { secretName: {{ quote $cluster.kubeconfigSecret }}, defaultMode: 288 } # 0440
+        {{- end }}
+        {{- if .Values.console.enabled }}
+        - { name: console, emptyDir: {} }
+        - { name: no-token, emptyDir: {} }
+        {{- with .Values.console.oidc.secret }}
+        - name: console-oidc
+          secret: { secretName: {{ quote . }}, items: [{ key: client_secret, path: client_secret }], defaultMode: 288 } # 0440
+        {{- end }}
         {{- end }}
         {{- with $server.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   {{- if $server.persistence.enabled }}

@@ -12,6 +12,12 @@
 {{- if and (include "sigil.hasMesh" $) (regexMatch "disable_container_selectors\\W+true" .agent.extraAttestorConfig) }}
 {{- fail "agent.extraAttestorConfig: disable_container_selectors needs mesh.enabled=false, because sidecars are known by their container" }}
 {{- end }}
+{{- if and .console.enabled (not (and .server.enabled (or .registration.enabled .console.oidc.issuer))) }}
+{{- fail "console.enabled: needs server.enabled, and for its login registration.enabled or console.oidc" }}
+{{- end }}
+{{- if and .console.oidc.issuer (not (and .console.url .console.oidc.clientID .console.oidc.allow)) }}
+{{- fail "console.oidc.issuer: needs console.url, console.oidc.clientID and console.oidc.allow" }}
+{{- end }}
 {{- if hasKey .clusters .clusterName }}
 {{- fail (printf "clusters.%s: must differ from clusterName" .clusterName) }}
 {{- end }}

@@ -1,0 +1,21 @@
+import { fromSources } from './programs.ts';
+import type { Workspace } from './workspace.ts';
+
+/** The line for the `server` section that `startConsole` needs. */
+export function consoleSetting(workspace: Workspace): string {
+  return `console_socket_path = ${JSON.stringify(workspace.path('console.sock'))}`;
+}
+
+/** Resolves with the address that the console prints. */
+export function startConsole(workspace: Workspace, ...flags: readonly string[]): Promise<string> {
+  const command = [
+    ...fromSources.server,
+    'console',
+    '-port=0',
+    `-socketPath=${workspace.path('console.sock')}`,
+    ...flags,
+  ];
+  return workspace
+    .start('console', command)
+    .printed(/(?<=is at )\S+(?=\n)/, { deadlineMs: 90_000 });
+}
