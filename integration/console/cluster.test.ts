@@ -1,0 +1,252 @@
+// The chart with its console, and a mesh in which several things are broken. Each test builds on those before it.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer, type AddressInfo } from 'node:net';
+import { dirname } from 'node:path';
+import { after, before, suite, test } from 'node:test';
+import type { Browser } from 'playwright-core';
+import { helmPath } from '../../scripts/chart/render.ts';
+import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
+import { Deployment } from '../kubernetes/deployment.ts';
+import { eventually } from '../local/harness/poll.ts';
+import { Workspace } from '../local/harness/workspace.ts';
+import { box, namespace, workload } from '../mesh/objects.ts';
+import { launchBrowser, Visitor } from './browser.ts';
+
+suite(
+  'The console of a mesh with faults',
+  { skip: reasonToSkip({ like: 'kubeadm' }), timeout: 1_800_000 },
+  () => {
+    let workspace: Workspace;
+    let sigil: Deployment;
+    let browser: Browser;
+    let operator: Visitor;
+    let address = '';
+    let notes = '';
+    const sh = (commands: string) =>
+      sigil.follow(`PATH='${dirname(helmPath())}':$PATH\n${commands}`);
+    const noted = (words: string) =>
+      notes.split('\n').find((line) => line.includes(words)) ?? assert.fail(notes);
+    const ready = (...names: string[]) =>
+      sh(
+        names
+          .map((name) => `kubectl -n ${name} rollout status deployment --timeout=400s`)
+          .join('\n'),
+      );
+    const calling = (...hosts: string[]) => [
+      box(
+        `while sleep 3; do for host in ${hosts.join(' ')}; do timeout 9 wget -qO- http://$host:8080/; done; done`,
+      ),
+    ];
+    const resource = (kind: string, name: string, spec: object) => ({
+      apiVersion: 'spire.spiffe.io/v1alpha1',
+      kind,
+      metadata: { name },
+      spec,
+    });
+
+    async function signIn(command: string, path = '/'): Promise<Visitor> {
+      const visitor = await Visitor.at(browser, address + path);
+      await visitor.page.getByLabel('Token').fill((await sh(command)).trim());
+      await visitor.press('Sign in');
+      return visitor;
+    }
+
+    /** The port that kubectl forwards is in the node's network; this brings it to the browser's. */
+    async function forward(): Promise<string> {
+      const { nsexec } = sigil.cluster.node;
+      await eventually('the console listens', () =>
+        sh('kubectl -n sigil logs sigil-server-0 -c console | grep "is at"'),
+      );
+      await sh(
+        `(while :; do ${noted('port-forward')} || sleep 1; done) >/dev/null 2>&1 </dev/null &`,
+      );
+      await eventually('the port is forwarded', () => sh('curl -sS http://127.0.0.1:8090/'));
+      const relay = createServer((socket) => {
+        const child = spawn(nsexec, ['busybox', 'nc', '127.0.0.1', '8090'], {
+          stdio: ['pipe', 'pipe', 'ignore'],
+        });
+        socket
+          .on('error', () => child.stdin.end())
+          .pipe(child.stdin)
+          .on('error', () => socket.destroy());
+        child.stdout.pipe(socket);
+      });
+      await once(relay.listen(0, '127.0.0.1').unref(), 'listening');
+      return `http://127.0.0.1:${(relay.address() as AddressInfo).port}`;
+    }
+
+    before(async () => {
+      workspace = new Workspace();
+      browser = await launchBrowser();
+      workspace.defer(() => browser.close());
+      sigil = await Deployment.startLikeKubeadm([], 1);
+      workspace.defer(() => sigil.stop());
+      await sigil.cluster.apply(
+        ...namespace('shop', 'privileged'),
+        ...workload('shop/reports', calling('orders', 'ledger.bank')),
+      );
+      await ready('shop');
+      notes = await sh(
+        'helm install sigil manifests/chart -n sigil --create-namespace --wait --timeout 10m --set console.enabled=true,server.persistence.enabled=false,mesh.webhook.replicas=1',
+      );
+      await sigil.cluster.apply(
+        ...namespace('shop', 'privileged', 'permissive'),
+        ...namespace('stock', 'privileged', 'permissive'),
+        ...namespace('bank', 'privileged', 'strict'),
+        ...workload('shop/orders', [box()]),
+        ...workload('stock/shelves', [box()]),
+        ...workload('bank/ledger', [box()]),
+        ...workload('bank/payouts', [box()], {
+          annotations: { 'sigil/identity': 'spiffe://example.org/payouts' },
+        }),
+        resource('ClusterSPIFFEID', 'payouts', {
+          spiffeIDTemplate: 'spiffe://example.org/{{ .PodMeta.Nmae }}',
+          podSelector: { matchLabels: { app: 'payouts' } },
+        }),
+        resource('ClusterFederatedTrustDomain', 'supplier', {
+          trustDomain: 'supplier.test',
+          bundleEndpointURL: 'https://127.0.0.1:1/bundle',
+          bundleEndpointProfile: { type: 'https_web' },
+        }),
+      );
+      await ready('shop', 'stock');
+      await sigil.rolledOut('bank', 'deployment/ledger');
+      await sigil.cluster.apply(
+        ...workload('shop/web', calling('orders', 'shelves.stock', 'ledger.bank')),
+      );
+      await sigil.server(
+        ...`entry create -spiffeID spiffe://example.org/backup -parentID spiffe://example.org/vm -selector unix:uid:34 -hint <img/src=x> -entryExpiry ${Math.floor(Date.now() / 1000) + 3.5 * 86_400}`.split(
+          ' ',
+        ),
+      );
+      address = await forward();
+      operator = await signIn(noted('create token'), '/traffic');
+    });
+    after(() => workspace.dispose());
+
+    test('map and table say who talks to whom, with both SPIFFE IDs, and mark what is plain', async () => {
+      await operator.sees(
+        'Calls',
+        /shop\/web spiffe:\S+\/sa\/web bank\/ledger spiffe:\S+\/sa\/ledger 8080 mTLS/,
+      );
+      await operator.sees('Calls', /shop\/reports shop\/orders (\S+ )?8080 Plain/);
+      await operator.sees('Calls', /shop\/reports bank\/ledger (\S+ )?8080 Refused/);
+      assert.equal(
+        await operator.page
+          .getByRole('img', { name: 'shop/reports to bank/ledger: Refused' })
+          .count(),
+        1,
+      );
+    });
+
+    test('each namespace is told whether it may switch to strict', async () => {
+      await operator.sees(
+        'May I switch',
+        /shop permissive Not yet .*shop\/reports.* stock permissive Yes/,
+      );
+      await operator.inspect('traffic');
+      await operator.follow('stock');
+      await operator.sees('To switch', /kubectl label namespace stock sigil\/mesh=strict/);
+    });
+
+    test('the start page answers its five questions without a click', async () => {
+      await operator.follow('Overview');
+      await operator.sees('', /\d things need attention 1 of 1 agent reporting/);
+      await operator.sees(
+        'How long',
+        /3 h \d+ min\. The first X509-SVID to end would be spiffe:\S+ at agent n\d/,
+      );
+      await operator.sees(
+        'get no identity',
+        /bank\/payouts No identity 1 The sidecar asks for spiffe:\/\/example.org\/payouts/,
+      );
+      await operator.sees('should be in the mesh', /shop\/reports No sidecar 1 .*restart it/);
+      await operator.sees('What expires', /spiffe:\/\/example.org\/backup in 3 days/);
+      await operator.inspect('overview');
+    });
+
+    test('a refused call leads to its cause, and the printed command says the same', async () => {
+      await operator.follow('Overview', 'shop/reports → bank/ledger');
+      await operator.sees(
+        'What would a new call do',
+        /Refused .*pod shop\/reports\S+ has no sidecar/,
+      );
+      const [, ...command] = (await operator.page.locator('pre').innerText()).split(' ');
+      assert.match(await sigil.server(...command), /has no sidecar/);
+    });
+
+    test('links lead from a pod without identity to the misspelt resource and its author', async () => {
+      await operator.follow('Overview', 'bank/payouts');
+      await operator.inspect('workload');
+      await operator.follow('ClusterSPIFFEID/payouts');
+      await operator.sees('', /Nmae.* Written by kubectl/);
+      await operator.follow('Partners', 'supplier.test');
+      await operator.sees('', /Fetch fails.*ClusterFederatedTrustDomain\/supplier/);
+    });
+
+    test('the keyboard alone finds an identity, with who can obtain it, who made it, and its hint as text', async () => {
+      const { keyboard } = operator.page;
+      await operator.page.goto('/');
+      for (let stop = 0; stop < 3; stop++) await keyboard.press('Tab');
+      await keyboard.type('uid:34');
+      await operator.navigates(keyboard.press('Enter'));
+      for (const key of ['Tab', 'Enter', 'Tab']) await keyboard.press(key);
+      await operator.navigates(keyboard.press('Enter'));
+      await operator.sees('', /Reaches no agent.* unix:uid:34 .*Hint: <img\/src=x>/);
+      await operator.sees('History', /Entry created uid 65532 on the admin socket/);
+      await operator.follow('Workloads', 'shop/web', /^n\d$/);
+      await operator.sees('', /Reporting.*sa\/web.*Attested by k8s_psat/);
+    });
+
+    test('Kubernetes decides who sees what', async () => {
+      const token = 'kubectl -n stock create token job --audience sigil-console';
+      const stranger = await signIn('kubectl -n sigil create token sigil-viewer');
+      assert.match(await stranger.read(), /not for the audience sigil-console/);
+      await stranger.inspect('login');
+      assert.match(await (await signIn(token)).read(), /stock:job may see nothing/);
+      await sh(
+        'kubectl -n stock create rolebinding console --clusterrole sigil-console-viewer --serviceaccount stock:job',
+      );
+      await eventually('the binding counts', () =>
+        sh(
+          'kubectl -n stock auth can-i --list --as system:serviceaccount:stock:job | grep consoles',
+        ),
+      );
+      const team = await signIn(token, '/search');
+      assert.match(await team.read(), /stock\/shelves/);
+      assert.doesNotMatch(await team.read(), /bank|shop|backup/);
+      assert.equal((await team.page.goto('/agents'))?.status(), 404);
+    });
+
+    test('the container of the console has no token, key or admin socket, and its pages call no other host', async () => {
+      const found = (container: string) =>
+        sh(
+          `kubectl -n sigil exec sigil-server-0 -c ${container} -- node -p '["/var/run/secrets/kubernetes.io/serviceaccount/token", "/var/lib/sigil/keys.json", "/tmp/spire-server/private/api.sock"].filter(fs.existsSync).length'`,
+        );
+      assert.deepEqual([await found('sigil-server'), await found('console')].map(Number), [3, 0]);
+      assert.deepEqual([...operator.origins], [address]);
+    });
+
+    test('the page of the rotation leads through one, and names who still holds the old root', async () => {
+      const goOn = async (verb: string) => {
+        await operator.sees('Where am I', new RegExp(`x509 ${verb}`));
+        await sigil.server(
+          ...(await operator.page.locator('pre').first().innerText()).split(' ').slice(1),
+        );
+      };
+      await operator.follow('CA rotation');
+      await goOn('prepare');
+      await goOn('activate');
+      await operator.sees(
+        'Who still holds the old root',
+        /n\d \d X509-SVIDs? in use spiffe:\/\/example.org\/ns\//,
+      );
+      await operator.inspect('rotation');
+      await goOn('taint');
+      await goOn('revoke');
+      await operator.sees('', /No rotation is under way.* Removed uid 65532/);
+    });
+  },
+);
