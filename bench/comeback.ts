@@ -16,8 +16,6 @@ import { holdAgents, serverLoad, timeStart } from './serverload.ts';
 
 const { values: options } = parseArgs({ options: { spire: { type: 'boolean', default: false } } });
 const [playedAgents, realAgents, envoys] = [500, 5, 5000];
-/** A real server has cores of its own, so here the nodes give way to it. */
-const nodeNiceness = 15;
 const load = buildLoad();
 
 const sigil = await inWorkspace((workspace) => storm(workspace, buildPrograms()));
@@ -36,10 +34,7 @@ async function storm(workspace: Workspace, programs: Programs) {
   await serverLoad(load, server, 'create', '-n', String(envoys / 100), '-batch', '100', ...hosts);
   const fleet = await holdAgents(load, server, '-n', String(playedAgents), '-c', '8', ...hosts);
   workspace.defer(fleet.release);
-  const agents = await startAgents(workspace, server, {
-    ...programs,
-    agent: ['nice', '-n', String(nodeNiceness), ...programs.agent],
-  });
+  const agents = await startAgents(workspace, server, programs);
   for (const one of [server, ...agents]) await one.process.stop('SIGKILL');
 
   const serverStartS = await timeStart(load, server, () => server.launch());
@@ -90,14 +85,10 @@ async function bringBack(workspace: Workspace, agent: RunningAgent) {
   });
   const connections = envoys / realAgents;
   const streams = String(2 * connections);
-  const { held, opened } = await HeldStreams.open(
-    load,
-    [
-      ...['-socket', agent.socketPath, '-node', '61000', '-timeout', '2m'],
-      ...['-n', streams, '-c', streams, '-conns', String(connections)],
-    ],
-    nodeNiceness,
-  );
+  const { held, opened } = await HeldStreams.open(load, [
+    ...['-socket', agent.socketPath, '-node', '61000', '-timeout', '2m'],
+    ...['-n', streams, '-c', streams, '-conns', String(connections)],
+  ]);
   workspace.defer(() => held.close());
   return opened;
 }

@@ -90,15 +90,10 @@ export class HeldStreams {
   static async open(
     folder: string,
     args: readonly string[],
-    niceness = 0,
   ): Promise<{ held: HeldStreams; opened: HoldReport }> {
-    const child = spawn(
-      'nice',
-      ['-n', String(niceness), join(folder, 'sdsload'), 'hold', ...args],
-      {
-        stdio: ['pipe', 'pipe', 'inherit'],
-      },
-    );
+    const child = spawn(join(folder, 'sdsload'), ['hold', ...args], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
     const held = new HeldStreams(child);
     return { held, opened: await held.#read() };
   }

@@ -10,6 +10,7 @@ import (
 	bundlev1 "github.com/spiffe/spire-api-sdk/proto/spire/api/server/bundle/v1"
 	entryv1 "github.com/spiffe/spire-api-sdk/proto/spire/api/server/entry/v1"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
 
 	"sigil/bench/sdsload/internal/measure"
 )
@@ -17,10 +18,12 @@ import (
 // comeBack has all agents do at once what they do after a restart. Each dials
 // from a loopback address of its own, because servers limit by address.
 func (c config) comeBack(ctx context.Context, agents []*agent) error {
+	// A long queue on busy cores is to be measured, not given up on.
+	patient := grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: 2 * time.Minute})
 	conns := make([]*grpc.ClientConn, len(agents))
 	for i, a := range agents {
 		dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 1, byte(i>>8), byte(i))}}
-		conn, err := a.dial(grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := a.dial(patient, grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
 			return dialer.DialContext(ctx, "tcp", address)
 		}))
 		if err != nil {
