@@ -78,6 +78,16 @@ test('what is really needed is collected for once and then left alone', async ()
   assert.equal(seen.collections, 1, 'it grew by less than a quarter');
 });
 
+test('slow growth is collected after ten minutes, and no growth never', async () => {
+  const { clock, now, seen } = setUp(true);
+  await clock.advance(10_000);
+  now.resident = 105 * mib;
+  await clock.advance(590_000);
+  assert.equal(seen.collections, 0);
+  await clock.advance(1_800_000);
+  assert.equal(seen.collections, 1);
+});
+
 test('a program that must not stop never collects', async () => {
   const { clock, now, seen } = setUp(false);
   await clock.advance(10_000);

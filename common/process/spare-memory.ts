@@ -33,6 +33,7 @@ export function giveBackMemory(
   let sinceMs = clock.monotonic();
   let least = Infinity;
   let isStarting = true;
+  let collectedMs = sinceMs;
   const isQuiet = () => {
     const [usedUs, passedMs] = [memory.cpu() - cpu, clock.monotonic() - sinceMs];
     cpu += usedUs;
@@ -44,10 +45,12 @@ export function giveBackMemory(
     const quiet = isQuiet();
     const resident = memory.resident();
     const hasGrown = resident > Math.max(least * growth, least + worthBytes);
-    if (collects && quiet && (isStarting || hasGrown)) {
+    const hasCrept = resident > least * creep && sinceMs - collectedMs >= creepMs;
+    if (collects && quiet && (isStarting || hasGrown || hasCrept)) {
       if (isStarting) memory.forgetStart();
       else memory.collect();
       isStarting = false;
+      collectedMs = sinceMs;
       memory.trim();
       least = memory.resident();
     } else least = Math.min(least, resident);
@@ -105,4 +108,7 @@ const periodMs = 10_000;
 /** Of a core. */
 const quietShare = 0.05;
 const growth = 1.25;
+/** At rest garbage gathers too slowly for V8 to care: a little is worth a collection, but seldom. */
+const creep = 1.03;
+const creepMs = 600_000;
 const worthBytes = 16 * 1024 * 1024;
