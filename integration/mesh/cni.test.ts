@@ -1,7 +1,15 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -15,16 +23,29 @@ const prevResult = { cniVersion: '1.0.0', ips: [{ address: '10.0.0.2/24' }] };
 for (const path of [bin, conf]) mkdirSync(path);
 writeFileSync(list, JSON.stringify(original));
 
-const installer = spawn(new URL('../../agent/mesh/node/sigil-cni-install', import.meta.url).pathname, [bin, conf, started]);
+const script = new URL('../../agent/mesh/node/sigil-cni-install', import.meta.url).pathname;
+const installer = spawn(script, [bin, conf, '/bin/sh', started]);
 const pod = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec cat']);
 const netns = `/proc/${String(pod.pid)}/ns/net`;
 const stored = () => JSON.parse(readFileSync(list, 'utf8')) as typeof original;
-const chained = () => eventually('the plugin is chained', () => when(stored().plugins.map(({ type }) => type).join() === 'bridge,sigil-cni'));
-const rules = () => spawnSync('nsenter', [`--net=${netns}`, 'nft', 'list', 'ruleset'], { encoding: 'utf8' }).stdout;
+const chained = () =>
+  eventually('the plugin is chained', () =>
+    when(
+      stored()
+        .plugins.map(({ type }) => type)
+        .join() === 'bridge,sigil-cni',
+    ),
+  );
+const rules = () =>
+  spawnSync('nsenter', [`--net=${netns}`, 'nft', 'list', 'ruleset'], { encoding: 'utf8' }).stdout;
 
 /** As a runtime calls it, on a node that has no tool at all. */
 function add(annotations: object) {
-  const input = JSON.stringify({ cniVersion: '1.0.0', prevResult, runtimeConfig: { 'io.kubernetes.cri.pod-annotations': annotations } });
+  const input = JSON.stringify({
+    cniVersion: '1.0.0',
+    prevResult,
+    runtimeConfig: { 'io.kubernetes.cri.pod-annotations': annotations },
+  });
   const env = { PATH: '/nowhere', CNI_COMMAND: 'ADD', CNI_NETNS: netns };
   const { status, stdout } = spawnSync(join(bin, 'sigil-cni'), { input, env, encoding: 'utf8' });
   return { status, answer: JSON.parse(stdout) as { details?: string } };
@@ -56,7 +77,17 @@ test('a pod without the annotation is passed on untouched', () => {
 });
 
 test('an annotation is a list and never a command: anything else stops the pod', () => {
-  for (const text of ['in=1};flush', 'in=$(id)', '*', '--target=1', 'in=', 'ip=example.test', 'ip=cafe.de', 'ip6=cafe', 'in=cafe']) {
+  for (const text of [
+    'in=1};flush',
+    'in=$(id)',
+    '*',
+    '--target=1',
+    'in=',
+    'ip=example.test',
+    'ip=cafe.de',
+    'ip6=cafe',
+    'in=cafe',
+  ]) {
     const { status, answer } = add({ 'sigil/redirect': text });
     assert.equal(status, 1, text);
     assert.match(answer.details ?? '', /each argument must be/, text);
@@ -75,4 +106,20 @@ test('the installer leaves the list as it found it', async () => {
   installer.kill('SIGTERM');
   assert.deepEqual(await once(installer, 'exit'), [0, null]);
   assert.deepEqual(stored(), original);
+});
+
+test('on a node that cannot run or hold the plugin nothing is chained, and the socket driver may start', async (t) => {
+  symlinkSync('brush', join(folder, 'sh'));
+  for (const [to, shell, reason] of [
+    [bin, join(folder, 'none'), /no \/bin\/sh/],
+    [bin, join(folder, 'sh'), /no \/bin\/sh/],
+    [list, '/bin/sh', /could not be installed/],
+  ] as const) {
+    const own = join(mkdtempSync(join(folder, 'run-')), 'started');
+    const other = spawn(script, [to, conf, shell, own]);
+    t.after(() => other.kill('SIGKILL'));
+    assert.match(String(await once(other.stdout, 'data')), reason);
+    await eventually('the installer has started', () => when(existsSync(own)));
+    assert.deepEqual(stored(), original);
+  }
 });

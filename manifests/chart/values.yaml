@@ -151,7 +151,7 @@ registration:
   # Keys of a cluster's block, such as class_name or account_id_template.
   settings: {}
 
-# docs/mesh.md. It does nothing until a namespace has the label sigil/mesh, and is off without registration.
+# docs/mesh.md. It changes only pods of namespaces with the label sigil/mesh, and is off without registration.
 mesh:
   enabled: true
   # By NAMESPACE/NAME: spiffe_ids that may answer for a Service beside its own pods, and optionally more addresses.
@@ -162,7 +162,7 @@ mesh:
       repository: envoyproxy/envoy
       tag: v1.40.0
       digest: sha256:459f2a6404c340fe6afccd69d85527012d47f3c036765493e6f8f3113fa384de
-  # Sets the rules where Pod Security forbids NET_ADMIN. Needs csiDriver, containerd, and /bin/sh on the nodes.
+  # Sets the rules where Pod Security forbids NET_ADMIN. It joins the CNI chain of each node that has /bin/sh. Needs csiDriver.
   cni:
     enabled: true
     # Also in namespaces without a label of Pod Security, as where the cluster's default is "baseline".

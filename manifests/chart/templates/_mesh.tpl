@@ -15,6 +15,8 @@
 {{- if contains "+k3s" $version }}{{ $folders = list "/var/lib/rancher/k3s/data/cni" "/var/lib/rancher/k3s/agent/etc/cni/net.d" }}{{ end -}}
 - name: cni-bin
   hostPath: { path: {{ .Values.mesh.cni.binDir | default (first $folders) }}, type: DirectoryOrCreate }
+- name: node-bin
+  hostPath: { path: /bin }
 - name: cni-conf
   hostPath: { path: {{ .Values.mesh.cni.confDir | default (last $folders) }}, type: DirectoryOrCreate }
 {{- end }}

@@ -34,12 +34,12 @@ spec:
       {{- end }}
       {{- include "sigil.pod" (list . $driver "node") | nindent 6 }}
       {{- if include "sigil.hasCni" . }}
-      # Pods of the mesh wait for the driver's volume. So none of them gets its network before the plugin is chained.
+      # Pods of the mesh wait for the driver's volume. So on a new node none of them overtakes the plugin.
       initContainers:
         - name: sigil-cni
           {{- include "sigil.container" (list . (merge (dict "image" .Values.agent.image) .Values.mesh.cni)) | nindent 10 }}
           restartPolicy: Always
-          command: [sigil-cni-install, /cni/bin, /cni/conf, /dev/shm/sigil-cni]
+          command: [sigil-cni-install, /cni/bin, /cni/conf, /node/bin/sh, /dev/shm/sigil-cni]
           startupProbe:
             exec: { command: [test, -e, /dev/shm/sigil-cni] }
             periodSeconds: 1
@@ -48,6 +48,7 @@ spec:
           volumeMounts:
             - { name: cni-bin, mountPath: /cni/bin }
             - { name: cni-conf, mountPath: /cni/conf }
+            - { name: node-bin, mountPath: /node/bin, readOnly: true }
       {{- end }}
       containers:
         - name: spiffe-csi-driver
