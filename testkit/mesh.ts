@@ -3,7 +3,8 @@ import { destinationKey, type Row } from '../common/mesh/table.ts';
 import type { PodObject } from '../server/mesh/pod-spec.ts';
 import { inject, type InjectionSettings } from '../server/mesh/webhook/inject.ts';
 
-export const idOf = (account: string, namespace = 'shop') => `spiffe://example.test/ns/${namespace}/sa/${account}`;
+export const idOf = (account: string, namespace = 'shop') =>
+  `spiffe://example.test/ns/${namespace}/sa/${account}`;
 
 export const injectionSettings: InjectionSettings = {
   version: '1.0.0',
@@ -11,6 +12,7 @@ export const injectionSettings: InjectionSettings = {
   identityOf: (namespace, account) => idOf(account, namespace),
   proxyImage: 'envoy',
   redirectImage: 'agent',
+  pullSecrets: [],
   csiDriver: 'csi.spiffe.io',
   socketName: 'agent.sock',
   rules: 'auto',
@@ -24,17 +26,39 @@ interface Namespace {
 }
 
 /** The pod as an API server has it after the webhook's patch. */
-export function injected<T extends PodObject>(pod: T, mode: string, given: Namespace = {}, settings: Partial<InjectionSettings> = {}): T & PodObject {
-  const namespace = { name: 'shop', uid: '', ...given, labels: { 'sigil/mesh': mode, ...given.labels } };
+export function injected<T extends PodObject>(
+  pod: T,
+  mode: string,
+  given: Namespace = {},
+  settings: Partial<InjectionSettings> = {},
+): T & PodObject {
+  const namespace = {
+    name: 'shop',
+    uid: '',
+    ...given,
+    labels: { 'sigil/mesh': mode, ...given.labels },
+  };
   const copy = structuredClone(pod);
-  for (const { path, value } of inject(pod, { namespace, oldNodes: new Map() }, { ...injectionSettings, ...settings }).patch) {
+  for (const { path, value } of inject(
+    pod,
+    { namespace, oldNodes: new Map() },
+    { ...injectionSettings, ...settings },
+  ).patch) {
     const [, part, member] = path.split('/') as ['', 'metadata' | 'spec', string];
     Object.assign(copy[part] ?? {}, { [member]: value });
   }
   return JSON.parse(JSON.stringify(copy)) as T;
 }
 
-export function rowOf(address: string, port: number, accounts: readonly string[], namespace = 'shop'): Row {
+export function rowOf(
+  address: string,
+  port: number,
+  accounts: readonly string[],
+  namespace = 'shop',
+): Row {
   const ids = accounts.map((account) => idOf(account, namespace));
-  return { key: destinationKey(address, port), destination: { namespace, address, port, spiffe_ids: ids } };
+  return {
+    key: destinationKey(address, port),
+    destination: { namespace, address, port, spiffe_ids: ids },
+  };
 }

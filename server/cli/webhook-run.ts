@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { defineCommand, exitCodes, type Command } from '../../common/cli/command.ts';
-import { intFlag, stringFlag, type FlagValues } from '../../common/cli/flags.ts';
+import { intFlag, listFlag, stringFlag, type FlagValues } from '../../common/cli/flags.ts';
 import { systemClock } from '../../common/clock/clock.ts';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { inClusterAccess } from '../../common/kube/cluster-access.ts';
@@ -21,6 +21,9 @@ const flags = {
   namespace: stringFlag('The namespace of the Service and the Secret sigil-webhook', 'sigil'),
   proxyImage: stringFlag('The image of Envoy, 1.40 or later'),
   redirectImage: stringFlag('The image of the agent, which sets the rules'),
+  pullSecret: listFlag(
+    'A secret that each namespace has for these images. Can be used more than once',
+  ),
   rules: stringFlag(
     'Who sets the rules: init, cni, or auto to choose by the level of Pod Security',
     'auto',
@@ -89,6 +92,7 @@ function settingsOf(given: FlagValues<typeof flags>, version: string): Injection
   // The kernel of this node stands for those of the cluster.
   return {
     ...given,
+    pullSecrets: given.pullSecret,
     version,
     rules,
     trustDomain,

@@ -9,6 +9,7 @@ export interface PodObject {
     readonly containers?: readonly Container[];
     readonly initContainers?: readonly Container[];
     readonly volumes?: readonly { readonly name: string }[];
+    readonly imagePullSecrets?: readonly { readonly name: string }[];
     readonly serviceAccountName?: string;
     readonly nodeName?: string;
     readonly nodeSelector?: Labels;

@@ -89,6 +89,9 @@ spec:
             - -port={{ $webhook.port }}
             - -proxyImage={{ include "sigil.image" (list . $mesh.proxy.image) }}
             - -redirectImage={{ include "sigil.image" (list . .Values.agent.image) }}
+            {{- range .Values.image.pullSecrets }}
+            - {{ print "-pullSecret=" . | quote }}
+            {{- end }}
             - -rules={{ empty (include "sigil.hasCni" .) | ternary "init" ($mesh.cni.always | ternary "cni" "auto") }}
             {{- if not (dig "service_accounts" true $settings) }}
             - -accountIDTemplate=

@@ -73,6 +73,8 @@ export function proxyContainer(
     ports: [{ name: 'sigil-status', containerPort: sidecar.ports.status }],
     // The pod's own containers wait for it. A restart would bring neither rules nor an identity sooner.
     startupProbe: { ...probe, periodSeconds: 1, failureThreshold: 86_400 },
+    // The application's probes pass through it, so a hung sidecar would restart the application for ever.
+    livenessProbe: { ...probe, timeoutSeconds: 20, periodSeconds: 30, failureThreshold: 4 },
     securityContext,
     volumeMounts: [{ name: socketVolumeName, mountPath: socketFolder, readOnly: true }],
   };

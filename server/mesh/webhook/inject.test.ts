@@ -117,6 +117,7 @@ test('a wrong annotation is refused with its name and the rule', () => {
   const wrong = {
     'exclude-inbound-ports': ['0', '65536', '9-1', 'http', '1;2', '1 2'],
     'exclude-outbound-networks': ['10.0.0.1', '10.0.0.0/33', 'a.test/8', '::ffff:10.0.0.0/104'],
+    'server-first-ports': ['all', '0'],
     identity: ['web', 'spiffe://a/$(B)'],
     'proxy-cpu': ['much'],
     'proxy-workers': ['0'],
@@ -177,4 +178,17 @@ test('the webhook refuses when it cannot read the namespace, but never in a syst
   assert.match((await ask('shop')).body, /"uid":"u","allowed":false.*away/);
   for (const name of ['own', 'kube-system']) assert.match((await ask(name)).body, /"allowed":true/);
   assert.equal((await ask('../secrets')).status, 400);
+});
+
+test("the secrets for the injected images join the pod's own, once", () => {
+  const pod = injected(
+    podOf({ imagePullSecrets: [{ name: 'own' }, { name: 'a' }] }),
+    'strict',
+    {},
+    { pullSecrets: ['a', 'b'] },
+  );
+  assert.deepEqual(
+    pod.spec?.imagePullSecrets?.map(({ name }) => name),
+    ['own', 'a', 'b'],
+  );
 });

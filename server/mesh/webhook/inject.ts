@@ -28,6 +28,8 @@ export interface InjectionSettings {
   readonly identityOf: (namespace: string, account: string) => string;
   readonly proxyImage: string;
   readonly redirectImage: string;
+  /** Names of secrets in the pod's namespace, for both images. */
+  readonly pullSecrets: readonly string[];
   readonly csiDriver: string;
   readonly socketName: string;
   /** Who sets the rules; `auto` leaves it to the CNI plugin where Pod Security forbids the init container. */
@@ -93,8 +95,9 @@ function patchOf(
   const ownInit = initContainers.filter(isOwn).map((container) => doors.forContainer(container));
   const own = containers.map((container) => doors.forContainer(container));
   const annotations = doors.forScraper(pod.metadata.annotations ?? {});
+  const moreFirst = options['sigil/server-first-ports'];
   const undetected =
-    mode === 'strict' ? [] : mergeRanges([...serverFirst, ...options['sigil/server-first-ports']]);
+    mode === 'strict' || moreFirst === 'none' ? [] : mergeRanges([...serverFirst, ...moreFirst]);
   const record: SidecarRecord = {
     version: settings.version,
     mode,
@@ -125,7 +128,14 @@ function patchOf(
     return { ...container, image, resources };
   });
   const socket = { name: socketVolumeName, csi: { driver: settings.csiDriver, readOnly: true } };
+  const secrets = new Set([
+    ...(pod.spec?.imagePullSecrets ?? []).map(({ name }) => name),
+    ...settings.pullSecrets,
+  ]);
   return Object.entries({
+    ...(settings.pullSecrets.length > 0 && {
+      '/spec/imagePullSecrets': [...secrets].map((name) => ({ name })),
+    }),
     '/metadata/annotations': {
       'kubectl.kubernetes.io/default-container': containers[0]?.name,
       ...annotations,

@@ -38,7 +38,7 @@ const schema = z.object({
   'sigil/exclude-inbound-ports': ports,
   'sigil/exclude-outbound-ports': ports,
   'sigil/exclude-outbound-networks': list.pipe(z.array(network.toLowerCase()).max(256)),
-  'sigil/server-first-ports': ports,
+  'sigil/server-first-ports': z.union([ports, z.literal('none')], portsRule).prefault(''),
   'sigil/identity': z
     .string()
     .max(2048)
