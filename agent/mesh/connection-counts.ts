@@ -4,6 +4,7 @@ import type { Logger } from '../../common/log/logger.ts';
 import {
   keepNewest,
   keyOfTotal,
+  mostTotalsPerPod,
   type ConnectionTotal,
 } from '../../common/mesh/connection-total.ts';
 
@@ -32,7 +33,7 @@ export class ConnectionCounts {
     const totals = this.#pods.get(seen.pod) ?? new Map<string, ConnectionTotal>();
     const key = keyOfTotal(seen);
     const count = Math.max(1, (totals.get(key)?.count ?? 0) + seen.count);
-    keepNewest(totals, key, { ...seen, count }, mostPerPod);
+    keepNewest(totals, key, { ...seen, count }, mostTotalsPerPod);
     keepNewest(this.#pods, seen.pod, totals, mostPods);
     this.#alarm.ring();
   }
@@ -75,7 +76,6 @@ export class ConnectionCounts {
 }
 
 const mostPods = 256;
-const mostPerPod = 256;
 const pageSize = 500;
 const spacingMs = 5_000;
 const forEverMs = 2 ** 40;

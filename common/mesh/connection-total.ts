@@ -20,6 +20,7 @@ export const outcomes = [
   'sent_plain',
 ] as const;
 
+export const mostTotalsPerPod = 256;
 export const longestDetail = 200;
 export const longestSpiffeId = 2048;
 

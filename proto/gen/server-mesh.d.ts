@@ -212,6 +212,10 @@ export namespace sigil {
          * What the sidecars saw between the two, newest first.
          */
         seen: sigil.server.v1.MeshConnection[];
+        /**
+         * Nodes of called pods whose agents are not connected to this server: `seen` may lack their connections.
+         */
+        unheard_nodes: string[];
         static encode(message: Init<ExplainCallResponse>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): ExplainCallResponse;
       }

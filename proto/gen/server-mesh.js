@@ -1668,6 +1668,7 @@ export const sigil = $root.sigil = (() => {
                 const ExplainCallResponse = function (properties) {
                     this.verdicts = [];
                     this.seen = [];
+                    this.unheard_nodes = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -1676,6 +1677,7 @@ export const sigil = $root.sigil = (() => {
 
                 ExplainCallResponse.prototype.verdicts = $util.emptyArray;
                 ExplainCallResponse.prototype.seen = $util.emptyArray;
+                ExplainCallResponse.prototype.unheard_nodes = $util.emptyArray;
 
                 ExplainCallResponse.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -1690,6 +1692,9 @@ export const sigil = $root.sigil = (() => {
                     if (message.seen != null && message.seen.length)
                         for (let i = 0; i < message.seen.length; ++i)
                             $root.sigil.server.v1.MeshConnection.encode(message.seen[i], writer.uint32(18).fork(), _depth + 1).ldelim();
+                    if (message.unheard_nodes != null && message.unheard_nodes.length)
+                        for (let i = 0; i < message.unheard_nodes.length; ++i)
+                            writer.uint32(26).string(message.unheard_nodes[i]);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -1737,6 +1742,14 @@ export const sigil = $root.sigil = (() => {
                                 if (!(message.seen && message.seen.length))
                                     message.seen = [];
                                 message.seen.push($root.sigil.server.v1.MeshConnection.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.unheard_nodes && message.unheard_nodes.length))
+                                    message.unheard_nodes = [];
+                                message.unheard_nodes.push(reader.stringVerify());
                                 continue;
                             }
                         }

@@ -1,10 +1,10 @@
-import { BlockList, isIP } from 'node:net';
 import {
   longestDetail,
   longestSpiffeId,
   type ConnectionTotal,
   type outcomes,
 } from '../../common/mesh/connection-total.ts';
+import { isPrivate } from '../../common/mesh/private-address.ts';
 import { sidecar } from '../../common/mesh/sidecar.ts';
 import type { envoy } from '../../proto/gen/envoy-mesh.js';
 
@@ -59,16 +59,5 @@ function causeIn(failure: string): string {
   return Buffer.from(cause.slice(0, longestDetail)).toString();
 }
 
-function isPrivate(address: string): boolean {
-  return privateNetworks.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4');
-}
-
 /** AccessLogType.TcpPeriodic. */
 const stillOpen = 2;
-const privateNetworks = new BlockList();
-privateNetworks.addSubnet('10.0.0.0', 8);
-privateNetworks.addSubnet('100.64.0.0', 10);
-privateNetworks.addSubnet('172.16.0.0', 12);
-privateNetworks.addSubnet('192.168.0.0', 16);
-privateNetworks.addSubnet('240.0.0.0', 4);
-privateNetworks.addSubnet('fc00::', 7, 'ipv6');

@@ -84,20 +84,22 @@ const prove = defineCommand({
     const { clock = systemClock, signal = new AbortController().signal } = io;
     const endMs = clock.monotonic() + flags.wait;
     for (let isFirst = true; ; isFirst = false) {
-      const seen = (await explainCall(flags, io)).seen.filter(
-        (one) => clock.now() - one.last_seen_ms <= flags.since,
-      );
-      const doubt = findDoubt(seen);
+      const answer = await explainCall(flags, io);
+      const seen = answer.seen.filter((one) => clock.now() - one.last_seen_ms <= flags.since);
+      const doubt = findDoubt(seen, answer.unheard_nodes);
       if (doubt === undefined || clock.monotonic() >= endMs) {
+        const gaps = answer.verdicts
+          .filter(({ via, outcome }) => via.startsWith('Service') && outcome === 'plain')
+          .map(({ via, message }) => `A call by ${via} would be plain: ${message}\n`);
         const verdict =
           doubt === undefined
-            ? `Proved: ${flags.from} calls ${flags.to} with mTLS only.`
+            ? `Proved: ${flags.from} calls ${flags.to} with mTLS, and their sidecars saw nothing plain.`
             : `Not proved: ${doubt}. See "mesh explain".`;
         printMessage(
           io,
           flags.output,
           { proved: doubt === undefined, seen },
-          () => `${connectionsText(seen)}${verdict}\n`,
+          () => `${connectionsText(seen)}${gaps.join('')}${verdict}\n`,
         );
         return doubt === undefined ? exitCodes.ok : exitCodes.failed;
       }
@@ -113,7 +115,12 @@ function explainCall(flags: FlagValues<typeof callFlags>, io: CliIo) {
   return withServer(flags, io, (client) => client.call(meshService.ExplainCall, flags));
 }
 
-function findDoubt(seen: readonly MeshConnection[]): string | undefined {
+function findDoubt(
+  seen: readonly MeshConnection[],
+  [unheard]: readonly string[],
+): string | undefined {
+  if (unheard !== undefined)
+    return `the agent of node ${unheard} reports to another server or to none`;
   if (seen.some(({ outcome }) => ['plain', 'sent_plain', 'refused'].includes(outcome)))
     return 'a recent connection was plain';
   return seen.some(({ outcome }) => outcome === 'mtls')

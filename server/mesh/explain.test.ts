@@ -62,9 +62,12 @@ test('an agent gets the table, then each change, and nothing again that it has',
 test('a large table comes in pages, of which only the last has the version', (t) =>
   withShop(t, async ({ agent, after, mesh }) => {
     await after(
-      meshService('shop/web', '10.96.0.6', {
-        ports: Array.from({ length: 3_000 }, (_, at) => ({ port: 5_000 + at })),
-      }),
+      ...Array.from({ length: 30 }, (_, number) =>
+        meshService(`shop/web${number}`, `10.96.1.${number}`, {
+          selector: { app: 'web' },
+          ports: Array.from({ length: 100 }, (_, at) => ({ port: 5_000 + at })),
+        }),
+      ),
     );
     const next = await watch(agent, '');
     const [first, last] = [await next(), await next()];
@@ -136,7 +139,7 @@ test('explain says why a call is mTLS, plain, refused or reset', (t) =>
   }));
 
 test('a proof needs a recent mTLS connection and no plain one', (t) =>
-  withShop(t, async ({ agent, clock, run }) => {
+  withShop(t, async ({ agent, after, clock, run }) => {
     const prove = async () =>
       (await run('mesh prove $SOCKET -from shop/web-1 -to shop/orders -wait 0s', { clock })).out;
     const report = (more: object) =>
@@ -153,6 +156,10 @@ test('a proof needs a recent mTLS connection and no plain one', (t) =>
         ],
       });
     const mtls = { outcome: 'mtls', peer_id: idOf('web'), own_id: idOf('orders') };
+    assert.match(await prove(), /Not proved: the agent of node n1 reports to another server/);
+    await (
+      await watch(agent, '')
+    )();
     assert.match(await prove(), /Not proved: no recent mTLS/);
     await report({ outcome: 'plain' });
     await report(mtls);
@@ -162,6 +169,14 @@ test('a proof needs a recent mTLS connection and no plain one', (t) =>
     assert.match(
       await prove(),
       /^shop\/web-1 -> shop\/orders-1:8080: mtls, count 3.*\n.*sa\/web -> .*sa\/orders\nProved/,
+    );
+    await report({ outcome: 'plain', address: '' });
+    assert.match(await prove(), /Proved/);
+    await after(meshPod('shop/web-1', { address: '2001:db8::1' }));
+    assert.match(
+      await prove(),
+      /a recent connection was plain/,
+      'a nameless client may be a pod with a public address',
     );
   }));
 
@@ -188,6 +203,22 @@ test('an agent reports only for the pods of its node, and no address or control 
       /^\(no known pod\) -> shop\/web-1:80: plain, count 1, last \S+\n$/,
     );
     assert.doesNotMatch((await run('mesh connections $SOCKET -output json')).out, /192\.168/);
+  }));
+
+test('a pod that is scanned does not push out what other pods saw', (t) =>
+  withShop(t, async ({ agent, mesh }) => {
+    const totals = Array.from({ length: 1_000 }, (_, port) => ({
+      pod: port === 0 ? 'shop/web-1' : 'shop/orders-1',
+      outcome: 'plain',
+      port,
+    }));
+    await agent.unary(api.ReportConnections, { totals });
+    assert.deepEqual(
+      ['web', 'orders'].map(
+        (app) => mesh.connections.list(({ to }) => to.name === `shop/${app}-1`).length,
+      ),
+      [1, 256],
+    );
   }));
 
 test('each pod that is not as its namespace wants is listed, counted, and told once', (t) =>

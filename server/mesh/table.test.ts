@@ -68,10 +68,18 @@ test('one pod without a sidecar makes a Service plain at once, until a strict po
   assert.deepEqual(await after(meshPod('shop/orders-3', { mode: 'strict' })), served);
 });
 
-test('a pod that has ended does not count', async (t) => {
+test('a pod that has ended or has no node does not count', async (t) => {
   const { after } = await meshWorld(t);
   const evicted = { ...meshPod('shop/orders-2', { mode: 'none' }), status: { phase: 'Failed' } };
-  assert.deepEqual(await after(orders, meshPod('shop/orders-1'), evicted), served);
+  assert.deepEqual(
+    await after(
+      orders,
+      meshPod('shop/orders-1'),
+      evicted,
+      meshPod('shop/orders-3', { mode: 'none', spec: { nodeName: undefined } }),
+    ),
+    served,
+  );
 });
 
 test('a port whose server speaks first is served only when strict, and an excluded port never', async (t) => {
@@ -85,6 +93,26 @@ test('a port whose server speaks first is served only when strict, and an exclud
     '10.96.0.6_3306': 'db',
     '10.96.0.6_7000': 'db',
   });
+});
+
+test('a permissive pod may take mTLS where its server speaks first, as a step to strict', async (t) => {
+  const { after } = await meshWorld(t);
+  const pod = meshPod('shop/db-1', { annotations: { 'sigil/server-first-ports': 'none' } });
+  assert.deepEqual(
+    await after(meshService('shop/db', '10.96.0.6', { ports: [{ port: 3306 }] }), pod),
+    { '10.96.0.6_3306': 'db' },
+  );
+});
+
+test('one Service cannot fill the table with its ports', async (t) => {
+  const { after } = await meshWorld(t);
+  const ports = Array.from({ length: 5_000 }, (_, at) => ({ port: 5_000 + at }));
+  for (const address of ['10.96.0.6', 'None'])
+    await after(
+      meshService('shop/db', address, { ports }),
+      meshPod('shop/db-1', { address: '10.0.0.1' }),
+    );
+  assert.equal(Object.keys(await after()).length, 2 * 128);
 });
 
 test('a headless Service is served pod by pod, each with its own ID', async (t) => {

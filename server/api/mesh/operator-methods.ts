@@ -1,4 +1,5 @@
 import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
+import { isPrivate } from '../../../common/mesh/private-address.ts';
 import type { ServedMethod } from '../../../common/rpc/contract.ts';
 import { serveStream, serveUnary } from '../../../common/rpc/serve.ts';
 import { meshService } from '../../../common/rpc/services/server-mesh.ts';
@@ -40,11 +41,19 @@ export function meshOperatorMethods(meshes: readonly ClusterMesh[]): readonly Se
         new Set(callers.map(({ key }) => key)),
         new Set(called.map(({ key }) => key)),
       ];
+      // Plain connections from a public address have no name, and may be the caller's.
+      const mayBeNameless = callers.some(({ addresses }) => !addresses.every(isPrivate));
+      const nodes = new Set(
+        called.flatMap((one) => (one.kind === 'pod' && one.isReady ? one.node : [])),
+      );
       return {
         verdicts: explainCall(mesh, callers[0], called[0]),
         seen: mesh.connections.list(
-          ({ from, to }) => sources.has(from.name) && targets.has(to.name),
+          ({ from, to, outcome }) =>
+            targets.has(to.name) &&
+            (from.name === '' ? mayBeNameless && outcome !== 'mtls' : sources.has(from.name)),
         ),
+        unheard_nodes: [...nodes].filter((node) => !mesh.isServed(node)),
       };
     }),
   ];

@@ -25,10 +25,13 @@ export interface Route {
   readonly decision: Decision;
 }
 
+/** Of one Service, or one pod of a headless Service. Each costs every sidecar of the cluster memory. */
+export const mostPorts = 128;
+
 export function routesOf(objects: MeshObjects, settings: MeshSettings, service: Service): Route[] {
   const pods = objects.podsOf(service);
   const { ids = [], addresses: named = [] } = settings.services.get(service.key) ?? {};
-  const balanced = service.ports.flatMap(({ port, target }) => {
+  const balanced = service.ports.slice(0, mostPorts).flatMap(({ port, target }) => {
     const backends = pods.flatMap((pod) => portsAt(pod, target).map((at) => ({ pod, port: at })));
     const route = { service, port, backends, decision: decide(objects, service, backends, ids) };
     return [
@@ -43,7 +46,7 @@ export function routesOf(objects: MeshObjects, settings: MeshSettings, service: 
       ...service.ports.flatMap(({ target }) => portsAt(pod, target)),
       ...pod.ports.map(({ port }) => port),
     ]);
-    return [...ports].flatMap((port) => {
+    return [...ports].slice(0, mostPorts).flatMap((port) => {
       const backends = [{ pod, port }];
       const decision = decide(objects, service, backends, ids);
       return pod.addresses.map((address) => ({
@@ -74,7 +77,7 @@ export function refusesPlain(backend: Backend): boolean {
 }
 
 /**
- * The caller cannot know which pod kube-proxy picks, so one pod without mTLS makes the calls plain. Once a
+ * The caller cannot know which pod kube-proxy picks, so one scheduled pod without mTLS makes the calls plain. Once a
  * strict pod is ready, no other pod can bring that about.
  */
 function decide(
@@ -83,7 +86,11 @@ function decide(
   backends: readonly Backend[],
   named: readonly string[],
 ): Decision {
-  const reason = backends.values().map(findPlainCause).find(Boolean);
+  const reason = backends
+    .values()
+    .filter(({ pod }) => pod.node !== '')
+    .map(findPlainCause)
+    .find(Boolean);
   const isEnforced =
     named.length > 0 || backends.some((one) => one.pod.isReady && refusesPlain(one));
   if (reason !== undefined && !isEnforced) return { kind: 'plain', reason };

@@ -3,6 +3,7 @@ import {
   keyOfTotal,
   longestDetail,
   longestSpiffeId,
+  mostTotalsPerPod,
   outcomes,
   type ConnectionTotal,
 } from '../../../common/mesh/connection-total.ts';
@@ -27,7 +28,9 @@ export interface Connection extends Pick<
 /** The newest connections that agents reported, with names in place of addresses. */
 export class ConnectionLog {
   readonly #objects: MeshObjects;
-  readonly #connections = new Map<string, Connection>();
+  /** By pod, so that one busy pod cannot push out the others. The pod that was silent longest comes first. */
+  readonly #pods = new Map<string, Map<string, Connection>>();
+  #bytes = 0;
 
   constructor(objects: MeshObjects) {
     this.#objects = objects;
@@ -40,26 +43,41 @@ export class ConnectionLog {
     if (pod === undefined || nodeUids.get(pod.node) !== nodeUid || !isWellFormed(total)) return;
     const { port, outcome, detail, count, last_seen_ms: lastSeenMs } = total;
     const key = keyOfTotal(total);
+    const ofPod = this.#pods.get(pod.key) ?? new Map<string, Connection>();
     const isOutbound = outcome === 'sent_plain';
     const own = endOf(pod, total.own_id);
     const owner = this.#findOwner(total);
-    const known =
-      owner === undefined ? this.#connections.get(key)?.[isOutbound ? 'to' : 'from'] : undefined;
+    const known = owner === undefined ? ofPod.get(key)?.[isOutbound ? 'to' : 'from'] : undefined;
     const other = known ?? endOf(owner, total.peer_id);
     const [from, to] = isOutbound ? [own, other] : [other, own];
+    this.#bytes -= bytesOf(ofPod);
     keepNewest(
-      this.#connections,
+      ofPod,
       key,
       { from, to, port, outcome, detail, count, last_seen_ms: lastSeenMs },
-      mostConnections,
+      mostTotalsPerPod,
     );
+    this.#bytes += bytesOf(ofPod);
+    keepNewest(this.#pods, pod.key, ofPod, Infinity);
+    if (this.#bytes > mostBytes) this.#forgetOldest();
+  }
+
+  #forgetOldest(): void {
+    for (const [name, ofPod] of this.#pods) {
+      if (this.#bytes <= mostBytes) return;
+      this.#bytes -= bytesOf(ofPod);
+      this.#pods.delete(name);
+    }
   }
 
   /** Newest first. */
   list(matches: (connection: Connection) => boolean): Connection[] {
-    return [...this.#connections.values().filter(matches)].sort(
-      (a, b) => b.last_seen_ms - a.last_seen_ms,
-    );
+    return [
+      ...this.#pods
+        .values()
+        .flatMap((ofPod) => ofPod.values())
+        .filter(matches),
+    ].sort((a, b) => b.last_seen_ms - a.last_seen_ms);
   }
 
   /** Not a pod that got the address later. */
@@ -96,4 +114,12 @@ function isWellFormed({
   );
 }
 
-const mostConnections = 100_000;
+/** About; the key repeats one of the IDs. */
+function bytesOf(connections: ReadonlyMap<string, Connection>): number {
+  let bytes = 0;
+  for (const { from, to } of connections.values())
+    bytes += 400 + 2 * (from.spiffe_id.length + to.spiffe_id.length);
+  return bytes;
+}
+
+const mostBytes = 96 * 1024 * 1024;

@@ -4,7 +4,13 @@ import { destinationKey } from '../../../common/mesh/table.ts';
 import { hostAndPort } from '../../../common/text/host-port.ts';
 import { scopeAnnotation, type Pod, type Service } from '../model/facts.ts';
 import type { MeshObjects } from '../model/mesh-objects.ts';
-import { findPlainCause, refusesPlain, type Backend, type Route } from '../model/routes.ts';
+import {
+  findPlainCause,
+  mostPorts,
+  refusesPlain,
+  type Backend,
+  type Route,
+} from '../model/routes.ts';
 import type { TableBuilder } from '../model/table-builder.ts';
 
 interface Mesh {
@@ -36,6 +42,12 @@ export function explainCall(
     via: `Service ${route.service.key} at ${hostAndPort(route.address, route.port)}`,
     ...verdictOf(mesh, from, route),
   }));
+  if ([to, ...services].some(({ ports }) => ports.length > mostPorts))
+    verdicts.push({
+      via: 'further ports',
+      outcome: 'plain',
+      message: `only the first ${mostPorts} ports take mTLS`,
+    });
   if (to.kind === 'service') {
     const message = 'it has no ClusterIP with a TCP port, and no pod with an address';
     return verdicts.length > 0
