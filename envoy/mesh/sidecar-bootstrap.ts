@@ -66,6 +66,7 @@ function inbound(options: SidecarOptions): EnvoyMessage {
   const { inbound: port } = sidecar.ports;
   const isPermissive = options.mode === 'permissive';
   const mtls = {
+    name: 'mesh',
     filter_chain_match: { transport_protocol: 'tls', application_protocols: [alpn] },
     transport_socket: extension('transport_sockets.tls', 'DownstreamTlsContext', {
       common_tls_context: commonTls(options),
@@ -213,7 +214,8 @@ const failures = {
       { response_flag_filter: { flags: ['NR', 'UF'] } },
       {
         extension_filter: extension('access_loggers.filters.cel', 'ExpressionFilter', {
-          expression: 'has(connection.transport_failure_reason)',
+          // The TLS inspector notes a failure for each plain client too.
+          expression: 'xds.filter_chain_name == "mesh" && has(connection.transport_failure_reason)',
         }),
       },
     ],

@@ -135,7 +135,7 @@ suite(
       await operator.sees('Calls', /shop\/reports bank\/ledger (\S+ )?8080 Refused/);
       assert.equal(
         await operator.page
-          .getByRole('img', { name: 'shop/reports to bank/ledger: Refused' })
+          .getByRole('img', { name: 'shop/reports to shop/orders: Plain' })
           .count(),
         1,
       );

@@ -94,8 +94,8 @@ test('a call to a ClusterIP is mTLS, and the log names both identities while it 
 });
 
 test('any of the named identities may answer, over IPv6 too', async () => {
-  assert.equal(await connect(web, strict.service, 7000)('four'), 'four');
-  assert.equal(await connect(web, strict.address6, 7000)('six'), 'six');
+  assert.equal(await connect(web, strict.service, 7000)('over four'), 'over four');
+  assert.equal(await connect(web, strict.address6, 7000)('over six'), 'over six');
 });
 
 test('a pod with another identity behind the address is refused', async () => {
@@ -117,6 +117,25 @@ test('a plain client reaches a permissive pod and no strict one', async () => {
   assert.equal(await connect(stranger, strict.address, 7000)('hello'), undefined);
   await logged({ pod: 'shop/lenient', outcome: 'plain', address: stranger.address });
   await logged({ pod: 'shop/strict', outcome: 'refused', address: stranger.address });
+});
+
+test('a plain request that was accepted is not logged as a failure', async () => {
+  assert.match(
+    String(
+      await buffer(
+        stranger.spawn('busybox', 'wget', '-qO-', `http://${lenient.address}:8080/`).stdout,
+      ),
+    ),
+    /answer/,
+  );
+  await logged({ port: 8080, outcome: 'plain', detail: '' });
+  // A later line of the log of failures.
+  await connect(stranger, lenient.address, 7002)('hello');
+  await logged({ port: 7002, outcome: 'port_closed' });
+  assert.deepEqual(
+    lab.seen.filter(({ port }) => port === 8080).map(({ outcome }) => outcome),
+    ['plain'],
+  );
 });
 
 test('a server that speaks first is plain in permissive mode, and mTLS in strict mode', async () => {
@@ -183,8 +202,8 @@ test('excluded ports and networks bypass the sidecar', async () => {
   };
   (await lab.inject(pod, 'bypass', 'strict', { annotations })).stop();
   assert.equal(await connect(pod, lenient.address, 3306)(), 'greeting');
-  assert.equal(await connect(pod, lenient.service, 7000)('four'), 'four');
-  assert.equal(await connect(pod, lenient.address6, 7000)('six'), 'six');
+  assert.equal(await connect(pod, lenient.service, 7000)('over four'), 'over four');
+  assert.equal(await connect(pod, lenient.address6, 7000)('over six'), 'over six');
   assert.equal(await connect(pod, lenient.address, 7000)('caught'), undefined);
 });
 
@@ -206,12 +225,12 @@ test('new identities and a removal count at once for new connections, and leave 
   const row = rowOf(strict.address6, 7000, ['strict']);
   for (const [change, answer] of [
     [rowOf(strict.address6, 7000, ['other']), undefined],
-    [row, 'new'],
+    [row, 'a new call'],
     [{ key: row.key }, undefined],
-    [row, 'new'],
+    [row, 'a new call'],
   ] as const) {
     await changeTable([change], sidecar);
-    assert.equal(await connect(pod, strict.address6, 7000)('new'), answer);
+    assert.equal(await connect(pod, strict.address6, 7000)('a new call'), answer);
   }
   assert.equal(await open('after'), 'after');
 });

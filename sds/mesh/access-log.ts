@@ -31,7 +31,12 @@ export function readAccessLog(
     port: called?.port_value ?? 0,
     own_id: spiffeIdIn(tls?.local_certificate_properties),
     peer_id: outcome === 'handshake_failed' ? '' : peerId,
-    detail: outcome === 'mtls' ? `TLS 1.${(tls?.tls_version ?? 0) - 1}` : causeIn(failure),
+    detail:
+      outcome === 'mtls'
+        ? `TLS 1.${(tls?.tls_version ?? 0) - 1}`
+        : outcome === 'handshake_failed'
+          ? causeIn(failure)
+          : '',
     count: entry.access_log_type === stillOpen ? 0 : 1,
     last_seen_ms: nowMs,
   };
