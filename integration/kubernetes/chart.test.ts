@@ -101,6 +101,10 @@ suite('the chart', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
     'metrics.podMonitor.enabled=true': /needs metrics.enabled/,
     'clusters.main.kubeconfigSecret=main': /must differ from clusterName/,
     'agent.extraAttestorConfig=disable_container_selectors=true': /needs mesh.enabled=false/,
+    'mesh.cni.always=true,csiDriver.enabled=false': /needs the CNI plugin/,
+    'mesh.webhook.hostNetwork=true,mesh.webhook.port=10250': /is the kubelet's/,
+    'agent.serverAddress=a.test:8081': /must have no port/,
+    'console.oidc.clientID=a': /needs an issuer/,
     [paris]: /needs networkPolicy.agentsFrom/,
     [`${paris},networkPolicy.enabled=false`]: /needs .ClusterName in/,
   })) {
@@ -142,6 +146,13 @@ suite('the chart', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
       assert.partialDeepStrictEqual(pod, { ...placement, containers: [container] });
       assert.ok(pod?.containers[0]?.image.endsWith(`@${digest}`));
     }
+  });
+
+  test('another tag of an image does not keep the digest of the usual one', () => {
+    assert.match(
+      JSON.stringify(plain(render({}, '--set', 'mesh.proxy.image.tag=v1.41.0'))),
+      /envoy:v1.41.0"/,
+    );
   });
 
   test('only agents of a Kubernetes before 1.33 get nodes/proxy', () => {

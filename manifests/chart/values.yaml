@@ -111,8 +111,7 @@ csiDriver:
   image:
     registry: ghcr.io
     repository: spiffe/spiffe-csi-driver
-    tag: 0.2.13
-    digest: sha256:6f1ba5d635ba9bf55ae69ba11d71bf169c8fa3e0139a5063738cbc227c8b5546
+    tag: 0.2.13@sha256:6f1ba5d635ba9bf55ae69ba11d71bf169c8fa3e0139a5063738cbc227c8b5546
   priorityClassName: system-node-critical
   tolerations: [{ operator: Exists }]
   resources: &small
@@ -126,8 +125,7 @@ csiDriver:
     image:
       registry: registry.k8s.io
       repository: sig-storage/csi-node-driver-registrar
-      tag: v2.15.0
-      digest: sha256:11f199f6bec47403b03cb49c79a41f445884b213b382582a60710b8c6fdc316a
+      tag: v2.15.0@sha256:11f199f6bec47403b03cb49c79a41f445884b213b382582a60710b8c6fdc316a
     resources: *small
     securityContext: *restricted
 
@@ -160,8 +158,7 @@ mesh:
     image:
       registry: docker.io
       repository: envoyproxy/envoy
-      tag: v1.40.0
-      digest: sha256:459f2a6404c340fe6afccd69d85527012d47f3c036765493e6f8f3113fa384de
+      tag: v1.40.0@sha256:459f2a6404c340fe6afccd69d85527012d47f3c036765493e6f8f3113fa384de
   # Sets the rules where Pod Security forbids NET_ADMIN. It joins the CNI chain of each node that has /bin/sh. Needs csiDriver.
   cni:
     enabled: true

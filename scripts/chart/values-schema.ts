@@ -12,7 +12,7 @@ const segment = text.regex(/^[A-Za-z0-9][\w.-]*$/);
 const host = text.regex(/^[\w.:[\]-]*$/);
 const registry = text.regex(/^([\w.:-]+(\/[\w.-]+)*)?$/);
 const folder = text.regex(/^(\/[\w.-]+)*$/);
-const tag = text.regex(/^[\w.-]*$/);
+const tag = text.regex(/^[\w.-]*(@sha256:[0-9a-f]{64})?$/);
 
 /** A type of Kubernetes: the API server checks what is in it. */
 const foreign = z.looseObject({});

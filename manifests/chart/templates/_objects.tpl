@@ -13,8 +13,10 @@ namespace: {{ quote .Release.Namespace }}
 {{- define "sigil.image" }}
 {{- $root := first . }}{{ $image := last . }}{{ $all := $root.Values.image }}
 {{- $registry := empty $image.registry | ternary $all.registry ($all.mirror | default $image.registry) }}
-{{- with $registry }}{{ . }}/{{ end }}{{ $image.repository }}:{{ coalesce $image.tag $all.tag $root.Chart.AppVersion }}
-{{- with $image.digest }}@{{ . }}{{ end }}
+{{- /* The usual tags carry their digests, so that another tag does not keep the old image. */}}
+{{- $tag := coalesce $image.tag $all.tag $root.Chart.AppVersion }}
+{{- with $image.digest }}{{ $tag = print (splitList "@" $tag | first) "@" . }}{{ end }}
+{{- with $registry }}{{ . }}/{{ end }}{{ $image.repository }}:{{ $tag }}
 {{- end }}
 
 {{/* (list ROOT COMPONENT): image, resources and security context. */}}

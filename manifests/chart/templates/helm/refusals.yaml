@@ -18,6 +18,18 @@
 {{- if and .console.oidc.issuer (not (and .console.url .console.oidc.clientID .console.oidc.allow)) }}
 {{- fail "console.oidc.issuer: needs console.url, console.oidc.clientID and console.oidc.allow" }}
 {{- end }}
+{{- if and .mesh.cni.always (not (include "sigil.hasCni" $)) }}
+{{- fail "mesh.cni.always: needs the CNI plugin, which comes with csiDriver.enabled and not on OpenShift" }}
+{{- end }}
+{{- if and .mesh.webhook.hostNetwork (eq (int .mesh.webhook.port) 10250) }}
+{{- fail "mesh.webhook.port: with hostNetwork, 10250 is the kubelet's" }}
+{{- end }}
+{{- if regexMatch "^[^:]+:[0-9]+$" .agent.serverAddress }}
+{{- fail "agent.serverAddress: must have no port, which is agent.serverPort" }}
+{{- end }}
+{{- if and (or .console.oidc.clientID .console.oidc.allow) (not .console.oidc.issuer) }}
+{{- fail "console.oidc: needs an issuer" }}
+{{- end }}
 {{- if hasKey .clusters .clusterName }}
 {{- fail (printf "clusters.%s: must differ from clusterName" .clusterName) }}
 {{- end }}
