@@ -4,7 +4,7 @@ import type { Logger } from '../../common/log/logger.ts';
 import {
   keepNewest,
   keyOfTotal,
-  mostTotalsPerPod,
+  keepTotal,
   type ConnectionTotal,
 } from '../../common/mesh/connection-total.ts';
 
@@ -33,7 +33,7 @@ export class ConnectionCounts {
     const totals = this.#pods.get(seen.pod) ?? new Map<string, ConnectionTotal>();
     const key = keyOfTotal(seen);
     const count = Math.max(1, (totals.get(key)?.count ?? 0) + seen.count);
-    keepNewest(totals, key, { ...seen, count }, mostTotalsPerPod);
+    keepTotal(totals, key, { ...seen, count });
     keepNewest(this.#pods, seen.pod, totals, mostPods);
     this.#alarm.ring();
   }

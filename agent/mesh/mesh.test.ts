@@ -3,13 +3,14 @@ import { test, type TestContext } from 'node:test';
 import { silentLogger as log } from '../../common/log/logger.ts';
 import type { ConnectionTotal } from '../../common/mesh/connection-total.ts';
 import type { Row } from '../../common/mesh/table.ts';
-import type { TableChange } from '../../common/rpc/services/server-mesh.ts';
+import { meshService } from '../../common/rpc/services/server-mesh.ts';
 import { FakeClock } from '../../testkit/fake-clock.ts';
 import { rowOf } from '../../testkit/mesh.ts';
 import { ConnectionCounts } from './connection-counts.ts';
 import { sidecarPod } from './sidecar-pod.ts';
 import { TableMirror } from './table-mirror.ts';
 
+const codec = meshService.WatchTable.response;
 const [a, b] = [rowOf('10.96.0.1', 80, ['a']), rowOf('10.96.0.2', 80, ['b'])];
 
 function run(t: TestContext, loop: { run(signal: AbortSignal): Promise<void> }): void {
@@ -34,7 +35,7 @@ test('the mirror takes only whole changes, and keeps its table through an hour w
         open = {
           held,
           send: (rows, version, all = false) =>
-            onChange({ rows, version, replaces_all: all } as TableChange),
+            onChange(codec.decode(codec.encode({ rows, version, replaces_all: all }).finish())),
           fail: () => reject(new Error('away')),
         };
         if (isAway) open.fail();

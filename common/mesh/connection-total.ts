@@ -20,7 +20,7 @@ export const outcomes = [
   'sent_plain',
 ] as const;
 
-export const mostTotalsPerPod = 256;
+const mostTotalsPerPod = 256;
 export const longestDetail = 200;
 export const longestSpiffeId = 2048;
 
@@ -41,4 +41,17 @@ export function keepNewest<T>(map: Map<string, T>, key: string, value: T, most: 
   if (map.size <= most) return;
   const [oldest = ''] = map.keys();
   map.delete(oldest);
+}
+
+/** The same for the totals of one pod. Plain clients go last: who forgets one would switch to strict too early. */
+export function keepTotal<T extends { readonly outcome: string }>(
+  totals: Map<string, T>,
+  key: string,
+  total: T,
+): void {
+  if (totals.size >= mostTotalsPerPod && !totals.has(key)) {
+    const [other] = totals.entries().find(([, { outcome }]) => outcome !== 'plain') ?? [];
+    if (other !== undefined) totals.delete(other);
+  }
+  keepNewest(totals, key, total, mostTotalsPerPod);
 }

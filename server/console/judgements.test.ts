@@ -209,6 +209,17 @@ test('the viewer of one namespace learns nothing of another', async (t) => {
   }
 });
 
+test('a call into another namespace does not show its Services to the caller', async (t) => {
+  const { page, called } = await startWorld(t);
+  called('10.0.0.3', 'refused');
+  const id = 'id=prod old/Pod/cron-1 shop/Pod/orders-1 8080 refused';
+  assert.match(await page('/call', id), /Through/);
+  assert.match(
+    await page('/call', id, { name: '', sees_all: false, namespaces: ['prod/old'] }),
+    /which you may not see/,
+  );
+});
+
 test('a name in a printed command stays one word of the shell', () => {
   const name = `a'b $(echo c) "d";`;
   assert.equal(execFileSync('sh', ['-c', shell`printf %s ${name}`], { encoding: 'utf8' }), name);

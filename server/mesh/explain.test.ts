@@ -221,6 +221,17 @@ test('a pod that is scanned does not push out what other pods saw', (t) =>
     );
   }));
 
+test('many callers with mTLS do not push out a plain one', (t) =>
+  withShop(t, async ({ agent, mesh }) => {
+    const totals = Array.from({ length: 1_000 }, (_, port) => ({
+      pod: 'shop/web-1',
+      outcome: port === 0 ? 'plain' : 'mtls',
+      port,
+    }));
+    await agent.unary(api.ReportConnections, { totals });
+    assert.equal(mesh.connections.list(({ outcome }) => outcome === 'plain').length, 1);
+  }));
+
 test('each pod that is not as its namespace wants is listed, counted, and told once', (t) =>
   withShop(t, async ({ after, clock, cluster, metrics, run }) => {
     await after(

@@ -63,7 +63,7 @@ async function choose(meshes: readonly ClusterMesh[], cluster: string): Promise<
   if (meshes.length === 0)
     throw new SpiffeError(
       'FAILED_PRECONDITION',
-      'no cluster in server.registration has a mesh block',
+      'this server runs no mesh: no Kubernetes cluster in server.registration has a mesh block (docs/mesh.md)',
     );
   const found = meshes.find(
     ({ name }) => name === cluster || (cluster === '' && meshes.length === 1),

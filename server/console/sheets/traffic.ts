@@ -83,6 +83,8 @@ export function call(survey: Survey, asked: Asked): Sheet | undefined {
   const podOf = (end: typeof from) =>
     pods.get(end.name) ?? pods.values().find(({ workload }) => workload === end.workload);
   const [caller, called] = [podOf(from), to.kind === 'service' ? services.get(to.name) : podOf(to)];
+  const seesCalled =
+    survey.seesAll || survey.namespaces.some(({ link }) => link.id === found.namespaces[1]);
   const shown = (id: string) => (id === '' ? 'showed no certificate' : identityLink(id));
   return {
     title: `${nameOfEnd(found.from)} → ${nameOfEnd(found.to)}`,
@@ -98,9 +100,11 @@ export function call(survey: Survey, asked: Asked): Sheet | undefined {
     sections: [
       asked.list(
         'What would a new call do?',
-        caller && called ? explainCall(mesh, caller, called) : [],
+        seesCalled && caller && called ? explainCall(mesh, caller, called) : [],
         {
-          empty: 'Unknown: one end is not a running pod or a Service of this cluster.',
+          empty: seesCalled
+            ? 'Unknown: one end is not a running pod or a Service of this cluster.'
+            : 'That depends on a namespace which you may not see.',
           columns: {
             Through: ({ via }) => via,
             Outcome: ({ outcome }) => badge(forecasts[outcome]),

@@ -1,3 +1,4 @@
+import { hasPort } from '../../../common/mesh/sidecar.ts';
 import type { Connection } from '../../mesh/report/connection-log.ts';
 import type { Link, Verdict } from '../sheet.ts';
 import { byGravity, count, dayMs, link, span, verdict } from '../wording.ts';
@@ -31,7 +32,8 @@ export function surveyCalls(cluster: Cluster, nowMs: number) {
       const mayBeOpen = group.some((one) =>
         [one.from, one.to].every(({ kind, name }) => kind !== 'pod' || objects?.pods.has(name)),
       );
-      const isReplaced = (secured.get(wayOf(newest))?.[0]?.last_seen_ms ?? 0) > atMs;
+      const isReplaced =
+        from.kind === 'pod' && (secured.get(wayOf(newest))?.[0]?.last_seen_ms ?? 0) > atMs;
       const found = outcomes[outcome] ?? verdict('quiet', outcome);
       const isPast =
         found.tone === 'bad'
@@ -81,7 +83,7 @@ export function judgeStrict(
     return verdict(
       'warn',
       'Not yet',
-      `Strict refuses plain calls, and ${count(callers.size, 'caller')} made some: ${[...callers].slice(0, 5).join(', ')}.`,
+      `Strict refuses plain calls, and ${count(callers.size, 'caller')} made some: ${[...callers].slice(0, 5).join(', ')}.${plain.some(speaksFirst) ? serverFirstAdvice : ''}`,
     );
   const outside = pods.filter(({ inMesh }) => inMesh?.tone !== 'good').length;
   if (outside > 0)
@@ -105,6 +107,13 @@ export function judgeStrict(
     `Every caller uses mTLS, after ${span(watchedMs)} of watching. Mind those that call less often, such as nightly jobs.`,
   );
 }
+
+function speaksFirst({ cluster, newest: { to, port } }: Call): boolean {
+  return hasPort(cluster.mesh?.objects.pods.get(to.name)?.sidecar?.plainPorts ?? [], port);
+}
+
+const serverFirstAdvice =
+  ' Where the server speaks first, calls stay plain until its pods have sigil/server-first-ports=none.';
 
 export const nameOfEnd = (end: Link | string) => (typeof end === 'string' ? end : end.name);
 

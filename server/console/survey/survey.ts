@@ -153,15 +153,11 @@ function surveyNamespaces(
         pod: { namespace: name },
       } = members[0] as SurveyedPod;
       const mode = cluster.mesh?.objects.namespaces.get(name)?.mode;
-      const oldestMs = members.reduce(
-        (first, { meshPod }) => Math.min(first, meshPod?.sidecar ? meshPod.createdMs : nowMs),
-        nowMs,
-      );
       const strict = judgeStrict(
         mode,
         members,
         inbound.get(id) ?? [],
-        nowMs - Math.max(startedMs, oldestMs),
+        nowMs - Math.max(startedMs, watchedSinceMs(members)),
       );
       return {
         ...strict,
@@ -173,6 +169,18 @@ function surveyNamespaces(
       };
     })
     .sort(byGravity);
+}
+
+/** Since when each of the workloads has had one of its present sidecars. */
+function watchedSinceMs(pods: readonly SurveyedPod[]): number {
+  const oldest = new Map<string, number>();
+  for (const {
+    meshPod,
+    workload: { id },
+  } of pods) {
+    if (meshPod?.sidecar) oldest.set(id, Math.min(oldest.get(id) ?? Infinity, meshPod.createdMs));
+  }
+  return oldest.values().reduce((a, b) => Math.max(a, b), 0);
 }
 
 function surveyResources(cluster: Cluster, findFetch: FindFetch) {

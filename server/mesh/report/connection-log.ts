@@ -3,7 +3,7 @@ import {
   keyOfTotal,
   longestDetail,
   longestSpiffeId,
-  mostTotalsPerPod,
+  keepTotal,
   outcomes,
   type ConnectionTotal,
 } from '../../../common/mesh/connection-total.ts';
@@ -51,12 +51,7 @@ export class ConnectionLog {
     const other = known ?? endOf(owner, total.peer_id);
     const [from, to] = isOutbound ? [own, other] : [other, own];
     this.#bytes -= bytesOf(ofPod);
-    keepNewest(
-      ofPod,
-      key,
-      { from, to, port, outcome, detail, count, last_seen_ms: lastSeenMs },
-      mostTotalsPerPod,
-    );
+    keepTotal(ofPod, key, { from, to, port, outcome, detail, count, last_seen_ms: lastSeenMs });
     this.#bytes += bytesOf(ofPod);
     keepNewest(this.#pods, pod.key, ofPod, Infinity);
     if (this.#bytes > mostBytes) this.#forgetOldest();

@@ -24,6 +24,9 @@ export class Sessions {
       endsMs: nowMs + grant.lifeMs,
       reviewedMs: nowMs,
     });
+    // One viewer who signs in again and again pushes out only their own sessions.
+    const own = [...this.#open].filter(([, { viewer }]) => viewer.name === grant.viewer.name);
+    for (const [old] of own.slice(0, -mostPerViewer)) this.close(old);
     const [oldest = ''] = this.#open.keys();
     if (this.#open.size > mostSessions) this.close(oldest);
     return id;
@@ -54,4 +57,5 @@ export const isRefusal = (error: unknown): boolean =>
   hasCode(error, 'UNAUTHENTICATED', 'PERMISSION_DENIED');
 
 const mostSessions = 1_000;
+const mostPerViewer = 100;
 const reviewMs = 60_000;
