@@ -370,6 +370,10 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
         );
         await roll('orders');
       });
+      const address = await sigil.podOf('store', 'app=orders', '.status.podIP');
+      const metrics = await sh(`curl -s http://${address}:15021/metrics`);
+      assert.match(metrics, /in_mesh"\} [1-9]/);
+      assert.doesNotMatch(metrics, /in_plain"\} [1-9]/);
       const images = ['web', 'orders'].map((app) =>
         sigil.podOf('store', `app=${app}`, '.spec.initContainers[1].image'),
       );

@@ -1,5 +1,10 @@
 import assert from 'node:assert/strict';
-import { execFileSync, spawn, type ChildProcess, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import {
+  execFileSync,
+  spawn,
+  type ChildProcess,
+  type ChildProcessWithoutNullStreams,
+} from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { networkInterfaces, tmpdir } from 'node:os';
@@ -79,12 +84,27 @@ export class Lab {
 
   async startAgent(): Promise<void> {
     const { log, table } = this;
-    const callerOf = (peer: Peer) => this.#callers.get((peer as LocalPeer).pid) ?? assert.fail('no sidecar');
-    const sds = sdsBench(undefined, {}, { clock, sourceFor: (peer) => Promise.resolve(callerOf(peer).source) });
+    const callerOf = (peer: Peer) =>
+      this.#callers.get((peer as LocalPeer).pid) ?? assert.fail('no sidecar');
+    const sds = sdsBench(
+      undefined,
+      {},
+      { clock, sourceFor: (peer) => Promise.resolve(callerOf(peer).source) },
+    );
     const connections = { add: (total: ConnectionTotal) => void this.seen.push(total) };
-    const own = createSidecarServices({ podOf: ({ peer }) => Promise.resolve(callerOf(peer).key), table, connections, clock, log });
+    const own = createSidecarServices({
+      podOf: ({ peer }) => Promise.resolve(callerOf(peer).key),
+      table,
+      connections,
+      clock,
+      log,
+    });
     this.#server = createRpcServer({ methods: [...sds.served, ...own], log, clock });
-    await this.#server.listenUnix({ path: join(this.#folder, 'agent.sock'), mode: 0o777, trackPeers: createPeerTracker() });
+    await this.#server.listenUnix({
+      path: join(this.#folder, 'agent.sock'),
+      mode: 0o777,
+      trackPeers: createPeerTracker(),
+    });
   }
 
   async stopAgent(): Promise<void> {
@@ -95,35 +115,68 @@ export class Lab {
   async addPod(runs: 'application' | 'nothing' = 'nothing'): Promise<LabPod> {
     const number = ++this.#pods;
     const application = [process.execPath, new URL('application.ts', import.meta.url).pathname];
-    const first = this.#spawn('unshare', '--net', ...(runs === 'nothing' ? ['sh', '-c', 'echo; exec cat'] : application));
+    const first = this.#spawn(
+      'unshare',
+      '--net',
+      ...(runs === 'nothing' ? ['sh', '-c', 'echo; exec cat'] : application),
+    );
     await once(first.stdout, 'data');
-    const [address, address6, service] = [`10.211.0.${number}`, `fd00:211::${number}`, `10.211.1.${number}`];
+    const [address, address6, service] = [
+      `10.211.0.${number}`,
+      `fd00:211::${number}`,
+      `10.211.1.${number}`,
+    ];
     const netns = `/proc/${String(first.pid)}/ns/net`;
     shell(`ip link add pod${number} up master pods type veth peer name eth0 netns ${String(first.pid)}
       bridge link set dev pod${number} hairpin on
       nft add rule ip proxy pre ip daddr ${service} dnat to ${address}
       nsenter --net=${netns} sh -ec 'ip link set lo up; ip link set eth0 up; ip address add ${address}/24 dev eth0
         ip address add ${address6}/64 dev eth0 nodad; ip route add default via 10.211.0.1'`);
-    return { address, address6, service, netns, spawn: (...command) => this.#spawn('nsenter', `--net=${netns}`, ...command) };
+    return {
+      address,
+      address6,
+      service,
+      netns,
+      spawn: (...command) => this.#spawn('nsenter', `--net=${netns}`, ...command),
+    };
   }
 
-  async inject(pod: LabPod, account: string, mode: string, wish: SidecarWish = {}): Promise<LabSidecar> {
-    const { namespace = 'shop', annotations = {}, edit = (same) => same } = wish;
-    const given: PodObject = { metadata: { annotations }, spec: { serviceAccountName: account, containers: [{ name: 'app', ...wish.container }] } };
-    const [redirect = [], proxy = []] = injected(given, mode, { name: namespace }).spec?.initContainers?.map(({ args }) => args as string[]) ?? [];
-    if (!wish.withoutRules) execFileSync('nsenter', [`--net=${pod.netns}`, redirectScript, ...redirect]);
+  async inject(
+    pod: LabPod,
+    account: string,
+    mode: string,
+    wish: SidecarWish = {},
+  ): Promise<LabSidecar> {
+    const { namespace = 'shop', annotations = {}, edit = (same: string) => same } = wish;
+    const given: PodObject = {
+      metadata: { annotations },
+      spec: { serviceAccountName: account, containers: [{ name: 'app', ...wish.container }] },
+    };
+    const [redirect = [], proxy = []] =
+      injected(given, mode, { name: namespace }).spec?.initContainers?.map(
+        ({ args }) => args as string[],
+      ) ?? [];
+    if (!wish.withoutRules)
+      execFileSync('nsenter', [`--net=${pod.netns}`, redirectScript, ...redirect]);
     const ca = await this.#ca;
     const id = idOf(account, namespace);
-    const source = new FakeIdentitySource(aView({ identities: [{ ...anIdentity(id), svid: await ca.issue(id) }], bundle: ca.bundle }));
+    const source = new FakeIdentitySource(
+      aView({ identities: [{ ...anIdentity(id), svid: await ca.issue(id) }], bundle: ca.bundle }),
+    );
     const args = proxy.map((one) =>
-      edit(one.replaceAll(/\$\$|\$\(POD_IP\)/g, (found) => (found === '$$' ? '$' : pod.address)).replace('/run/sigil', this.#folder)),
+      edit(
+        one
+          .replaceAll(/\$\$|\$\(POD_IP\)/g, (found) => (found === '$$' ? '$' : pod.address))
+          .replace('/run/sigil', this.#folder),
+      ),
     );
     const envoy = pod.spawn('--setuid=1337', '--setgid=1337', join(this.#folder, 'envoy'), ...args);
     const pid = Number(envoy.pid);
     this.#callers.set(pid, { key: `${namespace}/${account}`, source });
     let said = '';
     envoy.stderr.on('data', (part: Buffer) => (said += part.toString()));
-    const get = (rest: string) => fetch(`http://${pod.address}:${rest}`, { signal: AbortSignal.timeout(10_000) });
+    const get = (rest: string) =>
+      fetch(`http://${pod.address}:${rest}`, { signal: AbortSignal.timeout(10_000) });
     return {
       pid,
       async started() {
@@ -132,7 +185,12 @@ export class Lab {
           return when((await get('15020/ready')).ok);
         });
       },
-      metric: async (name) => Number(new RegExp(`^envoy_${name}{.*} (\\d+)$`, 'm').exec(await (await get('15021/metrics')).text())?.[1] ?? 0),
+      metric: async (name) =>
+        Number(
+          new RegExp(`^envoy_${name}{.*} (\\d+)$`, 'm').exec(
+            await (await get('15021/metrics')).text(),
+          )?.[1] ?? 0,
+        ),
       stop: () => void envoy.kill('SIGKILL'),
     };
   }

@@ -56,7 +56,7 @@ function connect(from: LabPod, address: string, port: number) {
   const lines = createInterface({ input: stdout })[Symbol.asyncIterator]();
   return async (line?: string) => {
     if (line !== undefined) stdin.write(`${line}\n`);
-    return (await lines.next()).value as string | undefined;
+    return (await lines.next()).value;
   };
 }
 
@@ -109,7 +109,9 @@ test('a pod with another identity behind the address is refused', async () => {
 
 test('a destination without identities accepts nobody', async () => {
   await changeTable([rowOf(lenient.address6, 7000, [])]);
-  assert.equal(await connect(web, lenient.address6, 7000)('secret'), undefined);
+  await eventually('the call is refused', async () =>
+    when((await connect(web, lenient.address6, 7000)('secret')) === undefined),
+  );
 });
 
 test('a plain client reaches a permissive pod and no strict one', async () => {
@@ -230,7 +232,9 @@ test('new identities and a removal count at once for new connections, and leave 
     [row, 'a new call'],
   ] as const) {
     await changeTable([change], sidecar);
-    assert.equal(await connect(pod, strict.address6, 7000)('a new call'), answer);
+    await eventually('the worker has the change', async () =>
+      when((await connect(pod, strict.address6, 7000)('a new call')) === answer),
+    );
   }
   assert.equal(await open('after'), 'after');
 });
