@@ -4,7 +4,9 @@ import { Socket } from 'node:net';
 import { guardDials } from './dial-guard.ts';
 
 /** Suites with containers and clusters dial the networks that they make. */
-const hasOwnNetworks = /\/integration\/(?!attestors\/)/.test(process.argv[1] ?? '');
+const hasOwnNetworks = /\/integration\/(?!attestors\/)|\/testing\/[^/]+$/.test(
+  process.argv[1] ?? '',
+);
 
 if (!hasOwnNetworks) {
   const connect = Reflect.get(Socket.prototype, 'connect') as Parameters<typeof guardDials>[0];
