@@ -239,16 +239,25 @@ suite('the chart', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
     const main = join(import.meta.dirname, '../../server/main.ts');
     const words = [main, 'k8s', 'check', '-config', path, '-expandEnv', '-output', 'json'];
     // It fails for its own cluster, which is not here.
-    const { stdout } = spawnSync(process.execPath, words, { env, encoding: 'utf8' });
-    const { findings } = JSON.parse(stdout) as { findings: readonly Finding[] };
-    const there = findings.filter((finding) => JSON.stringify(finding).includes('paris'));
-    assert.ok(
-      there.some(({ what }) => what === 'watch pods'),
-      stdout,
+    // On a starved machine, loading the client for kubeconfigs can outlast the first call.
+    const there = await eventually(
+      'the other cluster answers',
+      () => {
+        const { stdout } = spawnSync(process.execPath, words, { env, encoding: 'utf8' });
+        const { findings } = JSON.parse(stdout) as { findings: readonly Finding[] };
+        const found = findings.filter((finding) => JSON.stringify(finding).includes('paris'));
+        assert.ok(
+          found.some(({ what }) => what === 'watch pods'),
+          JSON.stringify(found),
+        );
+        return found;
+      },
+      { deadlineMs: 20_000 },
     );
+    // No pod runs here, so the webhook has made no CA.
     assert.deepEqual(
-      there.filter(({ outcome }) => outcome !== 'ok'),
-      [],
+      there.filter(({ outcome }) => outcome !== 'ok').map(({ detail }) => detail),
+      ['its caBundle has no valid certificate'],
     );
     await helm('uninstall', 'sigil');
     await cluster.kubectl('-n', 'sigil', 'delete', 'configmap', 'sigil-identity');
