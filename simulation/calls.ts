@@ -13,7 +13,7 @@ import type {
 } from '../common/rpc/contract.ts';
 import { EncodedParts } from '../common/rpc/encoded-parts.ts';
 import { SpiffeError } from '../common/errors/spiffe-error.ts';
-import { statusOf, type WireStatus } from '../common/rpc/grpc-status.ts';
+import { detailsHeader, statusOf, type WireStatus } from '../common/rpc/grpc-status.ts';
 import { handOn } from '../common/rpc/message-reader.ts';
 import { rpcErrorFrom, type RpcError } from '../common/rpc/client/rpc-error.ts';
 import { intercept } from '../common/rpc/server/served-call.ts';
@@ -41,8 +41,10 @@ export function failure(name: keyof typeof status, details: string, cause?: unkn
   return rpcErrorFrom({ code: status[name], details, metadata: new Metadata() }, noFaults, cause);
 }
 
-function fromWire({ code, details, metadata }: WireStatus): RpcError {
-  return rpcErrorFrom({ code, details, metadata: metadata ?? new Metadata() }, noFaults);
+function fromWire({ code, details, richStatus }: WireStatus): RpcError {
+  const metadata = new Metadata();
+  if (richStatus !== undefined) metadata.set(detailsHeader, richStatus);
+  return rpcErrorFrom({ code, details, metadata }, noFaults);
 }
 
 /** Opens a call as grpc-js does: at once, whatever becomes of it. `link` may still be coming about. */

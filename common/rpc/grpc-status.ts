@@ -1,13 +1,19 @@
-import { Metadata, status as grpcStatus } from '@grpc/grpc-js';
+import type { Metadata } from '@grpc/grpc-js';
 import { google, spire } from '../../proto/gen/rpc-status.js';
-import { errorCodes, type ErrorCode, type GrpcStatusName } from '../errors/codes.ts';
+import {
+  errorCodes,
+  grpcStatusNames,
+  type ErrorCode,
+  type GrpcStatusName,
+} from '../errors/codes.ts';
 import { SpiffeError } from '../errors/spiffe-error.ts';
 
 /** What goes on the wire at the end of a call. */
 export interface WireStatus {
   readonly code: number;
   readonly details: string;
-  readonly metadata?: Metadata;
+  /** An encoded google.rpc.Status, for `detailsHeader`. */
+  readonly richStatus?: Buffer;
 }
 
 const { Reason } = spire.api.types.PermissionDeniedDetails;
@@ -23,7 +29,7 @@ const refusals: readonly AgentRefusal[] = [
   'AGENT_MUST_REATTEST',
 ];
 
-const detailsHeader = 'grpc-status-details-bin';
+export const detailsHeader = 'grpc-status-details-bin';
 const detailsType = 'type.googleapis.com/spire.api.types.PermissionDeniedDetails';
 /** Trailers are headers: a longer text would cost the peer its connection. */
 const longestText = 4096;
@@ -31,14 +37,14 @@ const longestText = 4096;
 /** Turns anything thrown into a status; what is not a SpiffeError shows nothing of itself. */
 export function statusOf(error: unknown): WireStatus {
   if (!(error instanceof SpiffeError)) {
-    return { code: grpcStatus.INTERNAL, details: 'internal error' };
+    return { code: grpcStatusNames.indexOf('INTERNAL'), details: 'internal error' };
   }
-  const code = grpcStatus[errorCodes[error.code].grpc];
+  const code = grpcStatusNames.indexOf(errorCodes[error.code].grpc);
   // The text is percent-encoded as UTF-8, which has no lone surrogates.
   const details = error.message.slice(0, longestText).toWellFormed();
   const refusal = refusals.find((known) => known === error.code);
   if (refusal === undefined) return { code, details };
-  return { code, details, metadata: refusalTrailer(code, details, refusal) };
+  return { code, details, richStatus: encodeRefusal(code, details, refusal) };
 }
 
 /** The reason in the trailer of a refused agent call, or undefined when there is none to read. */
@@ -60,18 +66,13 @@ export function findRefusal(metadata: Metadata): AgentRefusal | undefined {
 
 /** The name of a status number; numbers outside the standard count as UNKNOWN. */
 export function statusName(code: number): GrpcStatusName | 'OK' {
-  return (grpcStatus[code] as GrpcStatusName | 'OK' | undefined) ?? 'UNKNOWN';
+  return grpcStatusNames[code] ?? 'UNKNOWN';
 }
 
-function refusalTrailer(code: number, message: string, refusal: AgentRefusal): Metadata {
+function encodeRefusal(code: number, message: string, refusal: AgentRefusal): Buffer {
   const value = spire.api.types.PermissionDeniedDetails.encode({
     reason: Reason[refusal],
   }).finish();
   const details = [{ type_url: detailsType, value }];
-  const metadata = new Metadata();
-  metadata.set(
-    detailsHeader,
-    Buffer.from(google.rpc.Status.encode({ code, message, details }).finish()),
-  );
-  return metadata;
+  return Buffer.from(google.rpc.Status.encode({ code, message, details }).finish());
 }

@@ -1,6 +1,6 @@
 import { SpiffeError } from '../../errors/spiffe-error.ts';
 import type { Metadata, ServedMethod } from '../contract.ts';
-import { statusOf, type WireStatus } from '../grpc-status.ts';
+import { detailsHeader, statusOf, type WireStatus } from '../grpc-status.ts';
 import type { FieldList } from './hpack/field-list.ts';
 import { encodeFields } from './hpack/encoder.ts';
 import type { RequestHead } from './request-head.ts';
@@ -60,9 +60,8 @@ export function statusTrailers(status: WireStatus, alone: boolean, more: Fields 
     ['grpc-status', String(status.code)],
     ['grpc-message', percentEncode(status.details)],
   ];
-  for (const [name, values] of Object.entries(status.metadata?.toHttp2Headers() ?? {})) {
-    for (const value of [values].flat()) fields.push([name, String(value)]);
-  }
+  const { richStatus } = status;
+  if (richStatus !== undefined) fields.push([detailsHeader, richStatus.toString('base64')]);
   const trailers = encodeFields([...fields, ...more]);
   return alone ? Buffer.concat([responseHeaders, trailers]) : trailers;
 }

@@ -1,5 +1,4 @@
 import type { Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
 import { sizeOfFrame, writeFrame, type OutFrame } from './frames.ts';
 
 /**
@@ -21,7 +20,7 @@ export class Output {
   /** `onFree` is called when there may be more to flush. */
   constructor(socket: Socket, onFree: () => void) {
     this.#socket = socket;
-    this.#encrypts = socket instanceof TLSSocket;
+    this.#encrypts = 'encrypted' in socket;
     this.#onFree = onFree;
   }
 

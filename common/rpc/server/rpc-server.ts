@@ -15,13 +15,7 @@ import { HandshakeBudget } from './handshake-budget.ts';
 import { holdConnections } from './hold-connections.ts';
 import { awaitPreface } from './preface.ts';
 import type { CallObserver, ServedCall } from './served-call.ts';
-import {
-  boundAddress,
-  listenOnTls,
-  listenOnUnixTls,
-  type TlsIdentities,
-  type TlsListenOptions,
-} from './tls-listener.ts';
+import type { TlsIdentities, TlsListenOptions } from './tls-listener.ts';
 import { listenOnUnixSocket, type SocketFile, type UnixListenOptions } from './unix-listener.ts';
 import { UnreadAnswers } from './unread-answers.ts';
 
@@ -136,11 +130,13 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
       listeners.push(await listenOnUnixSocket(unix, connections, transport('unix', 0)));
     },
     async listenUnixTls(tls) {
+      const { listenOnUnixTls } = await import('./tls-listener.ts');
       listeners.push(
         await listenOnUnixTls(tls, connections, time, transport('tls', threeMinutesMs)),
       );
     },
     async listenTls(tls) {
+      const { boundAddress, listenOnTls } = await import('./tls-listener.ts');
       const serve = transport('tls', tls.maxConnectionAgeMs ?? threeMinutesMs);
       const gate = new HandshakeBudget(limits, options.clock);
       const listener = await listenOnTls(tls, connections, time, gate, serve);
