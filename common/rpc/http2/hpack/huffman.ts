@@ -39,6 +39,7 @@ export function decodeHuffman(bytes: Buffer, start: number, end: number): string
   for (let at = 2 * start; at < 2 * end; at++) {
     const byte = bytes[at >> 1] as number;
     const step = state * 16 + (at % 2 === 0 ? byte >> 4 : byte & 15);
+    if (symbols[step] === notYet) fillStep(step);
     const symbol = symbols[step] as number;
     if (symbol >= 0) out[length++] = symbol;
     else if (symbol === endsString) throw compressionFault('EOS in a Huffman coded string');
@@ -71,51 +72,51 @@ function canonicalCodes(): HuffmanCode[] {
 /*
  * The decoder is a state machine that eats four bits at a time. A state is an inner node of the code
  * tree (257 leaves make 256 of them, the root is 0); four bits complete at most one symbol, because the
- * shortest code has five.
+ * shortest code has five. A step is worked out when it is first taken: all of them would delay the start.
  */
 const noSymbol = -1;
 const endsString = -2;
+const notYet = -3;
+const tree = codeTree();
 const states = new Uint8Array(256 * 16);
-const symbols = new Int16Array(256 * 16).fill(noSymbol);
+const symbols = new Int16Array(256 * 16).fill(notYet);
 /** 1 where up to seven 1 bits since the last symbol are sound padding. */
-const mayEnd = new Uint8Array(256);
+const mayEnd = paddedStates();
 const scratch = Buffer.allocUnsafeSlow(64 * 1024);
-fillTables(codeTree());
 
-/** Inner nodes with their two children: another inner node, or a leaf as `-1 - symbol`. */
-function codeTree(): [number, number][] {
-  const tree: [number, number][] = [[0, 0]];
-  for (const [symbol, { code, length }] of huffmanCodes.entries()) {
+/** The two children of each inner node, at `2 * node + bit`: another inner node, or a leaf as `-1 - symbol`. */
+function codeTree(): Int16Array {
+  const children = new Int16Array(2 * 256);
+  let nodes = 1;
+  huffmanCodes.forEach(({ code, length }, symbol) => {
     let node = 0;
     for (let bit = length - 1; bit > 0; bit--) {
-      const children = tree[node] as [number, number];
-      const side = (Math.floor(code / 2 ** bit) % 2) as 0 | 1;
-      if (children[side] === 0) children[side] = tree.push([0, 0]) - 1;
-      node = children[side];
+      node = children[2 * node + ((code >> bit) & 1)] ||= nodes++;
     }
-    (tree[node] as [number, number])[(code % 2) as 0 | 1] = -1 - symbol;
-  }
-  return tree;
+    children[2 * node + (code & 1)] = -1 - symbol;
+  });
+  return children;
 }
 
-function fillTables(tree: readonly (readonly [number, number])[]): void {
-  for (let state = 0; state < tree.length; state++) {
-    for (let nibble = 0; nibble < 16; nibble++) {
-      const step = state * 16 + nibble;
-      let node = state;
-      for (let bit = 3; bit >= 0; bit--) {
-        const next = (tree[node] as [number, number])[((nibble >> bit) & 1) as 0 | 1];
-        if (next < 0) {
-          const symbol = -1 - next;
-          symbols[step] = symbol === endOfString ? endsString : symbol;
-        }
-        node = Math.max(next, 0);
-      }
-      states[step] = node;
+function fillStep(step: number): void {
+  let node = step >> 4;
+  symbols[step] = noSymbol;
+  for (let bit = 3; bit >= 0; bit--) {
+    const next = tree[2 * node + ((step >> bit) & 1)] as number;
+    if (next < 0) {
+      const symbol = -1 - next;
+      symbols[step] = symbol === endOfString ? endsString : symbol;
     }
+    node = Math.max(next, 0);
   }
+  states[step] = node;
+}
+
+function paddedStates(): Uint8Array {
+  const found = new Uint8Array(256);
   for (let node = 0, ones = 0; ones <= 7; ones++) {
-    mayEnd[node] = 1;
-    node = (tree[node] as [number, number])[1];
+    found[node] = 1;
+    node = tree[2 * node + 1] as number;
   }
+  return found;
 }
