@@ -23,6 +23,7 @@ import { until } from '../testkit/fake-clock.ts';
 import { freshToken, ScriptedServer } from '../testkit/scripted-server.ts';
 import { startAgent, type RunningAgent } from './agent.ts';
 import type { WorkloadAttestor } from './callers/workload-attestation.ts';
+import { realEdges, type AgentEdges } from './edges.ts';
 import { loadAgentConfig, prepareAgentPlugins } from '../testkit/load-config.ts';
 import { temporaryFolder } from '../testkit/temporary-folder.ts';
 
@@ -37,6 +38,7 @@ interface Changes {
   readonly log?: Logger;
   /** The plugins start when this has resolved. */
   readonly beforePlugins?: () => Promise<void>;
+  readonly edges?: AgentEdges;
 }
 
 interface World {
@@ -116,7 +118,13 @@ function configOf(world: {
 
 async function startFrom(
   path: string,
-  { attestors = (own) => own, beforePlugins, env = {}, log = silentLogger }: Changes = {},
+  {
+    attestors = (own) => own,
+    beforePlugins,
+    edges = realEdges,
+    env = {},
+    log = silentLogger,
+  }: Changes = {},
 ): Promise<RunningAgent> {
   const config = loadAgentConfig({ path });
   const prepared = await prepareAgentPlugins(config.plugins);
@@ -133,6 +141,7 @@ async function startFrom(
     clock: systemClock,
     metrics: noMetrics,
     env,
+    edges,
     version: 'test',
     pid: 1,
     logLevel: { level: () => 'info', setLevel: () => undefined, reset: () => undefined },
@@ -441,6 +450,31 @@ test(
       ['default'],
     );
     stream.cancel();
+  },
+);
+
+test(
+  'calls are answered before the client of the server is loaded, and a waiting one gets its SVID then',
+  { timeout: 20_000 },
+  async (t) => {
+    const { dial, server, start } = await createWorld(t);
+    server.entries = [{ id: 'a', path: '/web', selectors: [mine] }];
+    const asked = Promise.withResolvers<undefined>();
+    const loaded = Promise.withResolvers<undefined>();
+    const loadDialer = () => {
+      asked.resolve(undefined);
+      return loaded.promise.then(realEdges.loadDialer);
+    };
+    const started = start({ edges: { ...realEdges, loadDialer } });
+    await asked.promise;
+    const channel = dial();
+    const sds = channel.open(secretDiscoveryService.StreamSecrets);
+    await sds.send({ node: { id: 'envoy' }, resource_names: ['default'] });
+    const notServing = 2;
+    assert.equal((await channel.unary(healthService.Check, {}, header)).status, notServing);
+    loaded.resolve(undefined);
+    assert.equal((await next(sds)).resources.length, 1);
+    await started;
   },
 );
 

@@ -8,7 +8,6 @@ import { agentHealth } from './endpoints/agent-health.ts';
 import { publicMethods } from './endpoints/public-methods.ts';
 import type { Manager } from './manager/manager.ts';
 import { startIdentities } from './rooms/identities.ts';
-import { startNode } from './rooms/node.ts';
 import { createServerConnection } from './rooms/server-connection.ts';
 import { bindSockets } from './rooms/sockets.ts';
 import { startWorkloads } from './rooms/workloads.ts';
@@ -46,11 +45,13 @@ async function start(context: AgentContext): Promise<RunningAgent> {
   const identities = startIdentities(context, server, plugins);
   const workloads = startWorkloads(context, server, identities, plugins);
   const sidecarMethods = mesh?.startMesh(context, server, workloads) ?? [];
+  sockets.public?.serve([...publicMethods(context, identities, workloads), ...sidecarMethods]);
 
   // The agent's own identity: attests the node, and connects to the server with each new X509-SVID.
-  startNode(context, storage, plugins, server, identities, workloads);
+  const dialServer = await context.edges.loadDialer();
+  const { startNode } = await import('./rooms/node.ts');
+  startNode({ ...context, dialServer, storage }, plugins, server, identities, workloads);
 
-  sockets.public?.serve([...publicMethods(context, identities, workloads), ...sidecarMethods]);
   if (sockets.admin !== undefined) {
     const { adminMethods } = await import('./endpoints/admin-methods.ts');
     sockets.admin.serve(adminMethods(context, identities, workloads, server.client));

@@ -1,4 +1,3 @@
-import { endWithReader } from '../common/process/broken-pipe.ts';
 import { enablePrivateCompileCache } from '../common/process/compile-cache.ts';
 import { ownSignals } from '../common/process/own-signals.ts';
 import { crashPlainly } from '../common/process/plain-crash.ts';
@@ -7,25 +6,5 @@ ownSignals(process);
 crashPlainly();
 enablePrivateCompileCache({ env: process.env, uid: process.getuid?.() ?? 0 });
 
-void main();
-
-async function main(): Promise<void> {
-  const { versionAbove } = await import('../common/cli/version.ts');
-  const { runCli } = await import('../common/cli/run-cli.ts');
-  const { loadCommands } = await import('./cli/commands.ts');
-
-  const argv = process.argv.slice(2);
-  const version = versionAbove(import.meta.url);
-  const { env, execArgv, pid, stderr, stdout } = process;
-  // Opened only by a command that reads it.
-  const stdin = { [Symbol.asyncIterator]: () => process.stdin[Symbol.asyncIterator]() };
-  if (argv[0] !== 'run') endWithReader([stdout, stderr]);
-
-  process.exitCode = await runCli({
-    name: 'sigil-agent',
-    version,
-    commands: await loadCommands(argv[0], { version, pid, stdout, execArgv }),
-    argv,
-    io: { env, stderr, stdin, stdout },
-  });
-}
+// One import, so that all that every start needs is one file of the bundle.
+void import('./cli/commands.ts').then(({ main }) => main());

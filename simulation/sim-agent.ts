@@ -139,7 +139,7 @@ export class SimAgent extends Machine {
             },
           }),
         lockDirectory: () => Promise.resolve({ release: () => Promise.resolve() }),
-        dialServer: this.#network.dialerOf(this.cable, isAlive),
+        loadDialer: () => Promise.resolve(this.#network.dialerOf(this.cable, isAlive)),
         openStorage: () => ({
           get data() {
             return stored.data;

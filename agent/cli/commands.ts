@@ -1,6 +1,27 @@
-import { z } from 'zod';
+import '../../common/config/plain-parsers.ts';
 import type { Command } from '../../common/cli/command.ts';
-import type { ProgramHost } from './run.ts';
+import { runCli } from '../../common/cli/run-cli.ts';
+import { versionAbove } from '../../common/cli/version.ts';
+import { endWithReader } from '../../common/process/broken-pipe.ts';
+import { createRunCommand, type ProgramHost } from './run.ts';
+
+/** Runs the command that the process was started with. */
+export async function main(): Promise<void> {
+  const argv = process.argv.slice(2);
+  const version = versionAbove(import.meta.url);
+  const { env, execArgv, pid, stderr, stdout } = process;
+  // Opened only by a command that reads it.
+  const stdin = { [Symbol.asyncIterator]: () => process.stdin[Symbol.asyncIterator]() };
+  if (argv[0] !== 'run') endWithReader([stdout, stderr]);
+
+  process.exitCode = await runCli({
+    name: 'sigil-agent',
+    version,
+    commands: await loadCommands(argv[0], { version, pid, stdout, execArgv }),
+    argv,
+    io: { env, stderr, stdin, stdout },
+  });
+}
 
 /**
  * The commands of the program. `run` alone is loaded when it is asked for, so that the agent binds its
@@ -10,9 +31,6 @@ export async function loadCommands(
   first: string | undefined,
   host: ProgramHost,
 ): Promise<readonly Command[]> {
-  // Nearly every schema is used once, so a parser compiled for it would only take memory.
-  z.config({ jitless: true });
-  const { createRunCommand } = await import('./run.ts');
   const run = createRunCommand(host);
   if (first === 'run') return [run];
   const { clientCommands } = await import('./client-commands.ts');

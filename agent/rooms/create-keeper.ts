@@ -1,24 +1,28 @@
 import { attestNode } from '../attestor/attest.ts';
 import { BootstrapProgress } from '../attestor/bootstrap-progress.ts';
-import { loadTrustBundle } from '../attestor/trust-bundle-source.ts';
 import type { AgentPlugins } from '../catalog/catalog.ts';
+import type { dialServer } from '../client/dial.ts';
 import type { AgentContext } from '../context.ts';
 import type { AgentStorage } from '../edges.ts';
 import type { Serving } from '../serving.ts';
-
 import { AgentSvidKeeper, type KeeperOptions } from '../svid/keeper.ts';
 import type { ServerConnection } from './server-connection.ts';
 
+/** What the node's own identity needs beyond the surroundings of all parts. */
+export interface NodeContext extends AgentContext {
+  readonly dialServer: typeof dialServer;
+  readonly storage: AgentStorage;
+}
+
 /** The keeper of the agent's own X509-SVID. It tells the server connection when the agent is connected. */
 export function createKeeper(
-  context: AgentContext,
-  storage: AgentStorage,
+  context: NodeContext,
   plugins: AgentPlugins,
   connection: ServerConnection,
   trust: KeeperOptions['trust'],
   serving: Serving,
 ): AgentSvidKeeper {
-  const { clock, config, edges, spire } = context;
+  const { clock, config, dialServer, spire, storage } = context;
   const { client } = connection;
   const { availabilityTargetMs: target, rebootstrap, server, trustBundle, trustDomain } = config;
   const log = context.log.child({ subsystem_name: 'attestor' });
@@ -29,7 +33,7 @@ export function createKeeper(
     storage,
     keys: spire.keys(plugins.keys),
     attest: async (csrDer, bundle, signal) => {
-      const channel = edges.dialServer({ ...address, bundle: () => bundle });
+      const channel = dialServer({ ...address, bundle: () => bundle });
       try {
         const again = serving.state.kind !== 'attesting';
         const attestation = await spire.nodeAttestation(plugins.nodeAttestor.type, again, () =>
@@ -45,10 +49,13 @@ export function createKeeper(
         channel.close();
       }
     },
-    loadBundle: (signal) =>
-      loadTrustBundle(trustBundle, trustDomain, { ...progress.attempt(), server }, signal),
+    loadBundle: async (signal) => {
+      const attempt = { ...progress.attempt(), server };
+      const { loadTrustBundle } = await import('../attestor/trust-bundle-source.ts');
+      return loadTrustBundle(trustBundle, trustDomain, attempt, signal);
+    },
     dial: ({ chainDer, key }, bundle) =>
-      edges.dialServer({
+      dialServer({
         ...address,
         bundle,
         identity: { chainDer, keyPair: key.keyPair() },

@@ -1,20 +1,17 @@
 import { holdingsService } from '../../common/rpc/services/server-console.ts';
 import type { AgentPlugins } from '../catalog/catalog.ts';
 import { ServerWatch } from '../client/server-watch.ts';
-import type { AgentContext } from '../context.ts';
-import type { AgentStorage } from '../edges.ts';
 import { createHeartbeat } from '../heartbeat/create-heartbeat.ts';
 import { HoldingsReporter } from '../heartbeat/holdings-reporter.ts';
 import { createHoldings } from '../heartbeat/holdings.ts';
-import { createKeeper } from './create-keeper.ts';
+import { createKeeper, type NodeContext } from './create-keeper.ts';
 import type { Identities } from './identities.ts';
 import type { ServerConnection } from './server-connection.ts';
 import type { Workloads } from './workloads.ts';
 
 /** Keeps the agent's own X509-SVID, watches the server for changes, and sends heartbeats. */
 export function startNode(
-  context: AgentContext,
-  storage: AgentStorage,
+  context: NodeContext,
   plugins: AgentPlugins,
   server: ServerConnection,
   { changes, manager }: Identities,
@@ -66,7 +63,7 @@ export function startNode(
   server.on('dialled', () => reporter.reconnected());
   server.on('answered', () => reporter.serverAnswered());
 
-  const keeper = createKeeper(context, storage, plugins, server, manager, serving);
+  const keeper = createKeeper(context, plugins, server, manager, serving);
   server.on('answered', () => keeper.serverAnswered());
   server.on('refused', (error) => keeper.serverFailed(error));
   server.on('failed', (error) => keeper.serverFailed(error));

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { open, type FileHandle } from 'node:fs/promises';
+import type { FileHandle } from 'node:fs/promises';
 import { messageOf, SpiffeError } from '../../../../common/errors/spiffe-error.ts';
 
 /** The digest of the file behind `link`; `name` is what people call it. */
@@ -54,6 +54,8 @@ async function digestOf(file: FileHandle): Promise<string> {
 }
 
 async function openFile(link: string): Promise<FileHandle> {
+  // Few agents hash anything, and this module of Node brings many others.
+  const { open } = await import('node:fs/promises');
   try {
     return await open(link, 'r');
   } catch (cause) {
