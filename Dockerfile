@@ -9,10 +9,12 @@ COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY . .
 # What is left of node_modules is what runs: with the native parts, which are optional packages, and without the
-# Node for development, which are such packages too. The slim image knows no CA, so it gets the list that Node brings.
+# Node for development, which are such packages too: the bytecode is made again for the Node of the image.
+# The slim image knows no CA, so it gets the list that Node brings.
 RUN npm run build \
  && npm prune --omit=dev --ignore-scripts --no-audit --no-fund \
  && rm -rf node_modules/node-linux-* node_modules/.bin node_modules/.cache \
+ && node scripts/write-bytecode.ts dist/agent/bundle \
  && rm -rf node_modules/@aws-sdk/*/dist-types node_modules/@smithy/*/dist-types \
  && find node_modules -type f \( -name '*.map' -o -name '*.d.ts' \) -delete \
  && node -e 'console.log(require("node:tls").rootCertificates.join("\n"))' > ca-certificates.crt

@@ -3,7 +3,14 @@
  *
  * usage: bundle.ts FOLDER PROGRAM…
  */
-import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { build, type Plugin } from 'rolldown';
 
@@ -40,6 +47,8 @@ const [folder, ...programs] = process.argv.slice(2);
 if (folder === undefined) throw new Error('usage: see the top of this file');
 const root = realpathSync(folder);
 for (const program of programs) await bundle(join(root, program));
+// Last, because it changes how the modules of a program are read.
+for (const program of programs) await joinEntry(join(root, program));
 
 async function bundle(program: string): Promise<void> {
   const [input, dir] = [join(program, 'program.js'), join(program, 'bundle')];
@@ -56,6 +65,8 @@ async function bundle(program: string): Promise<void> {
       // Node's loader of ES modules is slower, and loads all that a built-in module would load on demand.
       format: 'cjs',
       strict: true,
+      // Code that runs from bytecode has no `import()` of its own.
+      dynamicImportInCjs: false,
       entryFileNames: '[name].cjs',
       chunkFileNames: '[name]-[hash].cjs',
       comments: false,
@@ -69,8 +80,31 @@ async function bundle(program: string): Promise<void> {
   });
   const modules = output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
   writeFileSync(join(dir, 'LICENSES'), licensesOf(modules));
-  const require = "process.getBuiltinModule('node:module').createRequire(import.meta.url)";
-  writeFileSync(input, `${require}('./bundle/program.cjs');\n`);
+}
+
+/** Makes `main.js` one CommonJS file that runs the bundle. Any Node must read it, to say that it is too old. */
+async function joinEntry(program: string): Promise<void> {
+  const main = join(program, 'main.js');
+  const starter = `import { runBundle } from '../common/process/bytecode.js';
+    runBundle(__dirname + '/bundle', 'program.cjs');`;
+  writeFileSync(join(program, 'program.js'), starter);
+  await build({
+    input: main,
+    platform: 'node',
+    tsconfig: false,
+    transform: { target: 'node12' },
+    output: {
+      file: main,
+      format: 'cjs',
+      strict: true,
+      comments: false,
+      minify: { compress: false, mangle: false },
+      codeSplitting: false,
+      paths: (specifier) => specifier.replace(/^node:/, ''),
+    },
+  });
+  rmSync(join(program, 'program.js'));
+  writeFileSync(join(program, 'package.json'), '{ "type": "commonjs" }\n');
 }
 
 function isExternal(specifier: string, importer = ''): boolean {

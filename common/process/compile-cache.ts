@@ -8,8 +8,8 @@ interface CacheOwner {
 }
 
 /**
- * Keeps compiled code from one start to the next; most of the time to the first bound socket is
- * compiling. What is in the cache is run, so it must lie where nobody else can write: Node's default, a
+ * Keeps compiled code from one start to the next, for what has no bytecode from the build.
+ * What is in the cache is run, so it must lie where nobody else can write: Node's default, a
  * predictable folder in the temporary directory, is not such a place. Without a private home there is
  * no cache. NODE_COMPILE_CACHE and NODE_DISABLE_COMPILE_CACHE mean what they mean to Node.
  */

@@ -9,6 +9,22 @@ import { docker } from '../compose/harness/docker.ts';
 import { runCliOrFail } from '../local/harness/programs.ts';
 import { projectRoot } from '../local/harness/project.ts';
 
+test('the agent of the image runs from bytecode, also as a nobody in a read-only container', async () => {
+  const script = `import { runBundle } from '/opt/sigil/dist/common/process/bytecode.js';
+    process.argv = ['node', 'sigil-agent', '--version'];
+    runBundle('/opt/sigil/dist/agent/bundle', 'program.cjs', (name, is) => console.log(name, is));`;
+  const container = ['run', '--rm', '--read-only', '--user=65534', '--entrypoint=node'];
+  const said = await docker([
+    ...container,
+    defaultImages.agent,
+    '--input-type=module',
+    '-e',
+    script,
+  ]);
+  assert.match(said, /^commands-.*\.cjs true$/m);
+  assert.doesNotMatch(said, / false$/m);
+});
+
 for (const program of ['server', 'agent'] as const) {
   const image = defaultImages[program];
   const inImage = (...command: readonly string[]) =>

@@ -29,11 +29,14 @@ test('the installed programs are executable and know their commands', async () =
   }
 });
 
-test('the package holds JavaScript and no TypeScript source, test or test data', () => {
+test('the package holds JavaScript and no TypeScript source, bytecode, test or test data', () => {
   const files = readdirSync(installed.root, { recursive: true, encoding: 'utf8' });
   assert.ok(files.includes(join('dist', 'agent', 'main.js')));
   const unwanted = files.filter((one) => {
-    return /(\.test\.|testdata|testkit|integration)/.test(one) || /(?<!\.d)\.ts$/.test(one);
+    return (
+      /(\.test\.|testdata|testkit|integration|bundle\/bytecode)/.test(one) ||
+      /(?<!\.d)\.ts$/.test(one)
+    );
   });
   assert.deepEqual(unwanted, []);
   const main = readFileSync(join(installed.root, 'dist', 'agent', 'main.js'), 'utf8');
