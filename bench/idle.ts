@@ -1,21 +1,15 @@
-// `npm run bench:idle [-- --only sigil] [-- --settle 60] [-- --seconds 120]`: what agents with one entry and the `unix`
-// attestor take at rest, side by side, and how soon they serve.
-import { once } from 'node:events';
-import { connect } from 'node:http2';
-import { connect as dial } from 'node:net';
+// `npm run bench:idle [-- --only sigil] [-- --settle 60] [-- --seconds 120] [-- --starts 15]`: what agents with one entry
+// and the `unix` attestor take at rest, side by side, and how soon they serve (the best start, and the median).
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import {
-  startAgent,
-  type AgentOptions,
-  type RunningAgent,
-} from '../integration/local/harness/agent.ts';
+import { startAgent, type AgentOptions } from '../integration/local/harness/agent.ts';
 import { freePort } from '../integration/local/harness/free-port.ts';
-import { accepts, type Programs } from '../integration/local/harness/programs.ts';
+import type { Programs } from '../integration/local/harness/programs.ts';
 import { startServer } from '../integration/local/harness/server.ts';
 import { inWorkspace, type Workspace } from '../integration/local/harness/workspace.ts';
 import { buildPrograms } from './built.ts';
 import { exactCpuMs, mibByKind } from './process-use.ts';
+import { timeStarts, type Restartable } from './start-times.ts';
 
 interface Subject {
   readonly title: string;
@@ -23,16 +17,14 @@ interface Subject {
   readonly restartable?: Restartable;
 }
 
-type Restartable = Pick<RunningAgent, 'launch' | 'process' | 'socketPath'>;
-
 const { values: options } = parseArgs({
   options: {
     only: { type: 'string' },
     settle: { type: 'string', default: '60' },
     seconds: { type: 'string', default: '120' },
+    starts: { type: 'string', default: '15' },
   },
 });
-const starts = 5;
 /** What any agent in Node needs, before a line of its own. */
 const floorScript = `require('koffi'); require('node:tls').createSecureContext({ ca: [] });
   require('node:crypto').generateKeyPairSync('ec', { namedCurve: 'P-256' });
@@ -52,9 +44,11 @@ await inWorkspace(async (workspace) => {
   subjects.push({ title: 'bare Node', pid: bare.pid }, startFloor(workspace));
   await sleep(Number(options.settle) * 1000);
   const rows = await Promise.all(subjects.map(watchRest));
+  const restartables = subjects.flatMap(({ restartable }) => restartable ?? []);
+  const starts = await timeStarts(restartables, Number(options.starts));
   const table: Record<string, object> = {};
   for (const [at, { restartable, title }] of subjects.entries()) {
-    table[title] = { ...rows[at], ...(restartable && (await timeStarts(restartable))) };
+    table[title] = { ...rows[at], ...(restartable && starts.get(restartable)) };
   }
   console.table(table);
 });
@@ -90,7 +84,12 @@ async function startAgents(
 function startFloor(workspace: Workspace): Subject {
   const socketPath = workspace.path('floor.sock');
   const start = () => workspace.start('floor', [process.execPath, '-e', floorScript, socketPath]);
-  const floor = { socketPath, process: start(), launch: () => (floor.process = start()) };
+  const floor = {
+    socketPath,
+    hasNoSvids: true,
+    process: start(),
+    launch: () => (floor.process = start()),
+  };
   return { title: 'Node, TLS, HTTP2, koffi', pid: floor.process.pid, restartable: floor };
 }
 
@@ -105,24 +104,4 @@ async function watchRest({ pid }: Subject) {
     'file MiB': Math.round(files),
     '% of a core': Number(((exactCpuMs(pid) - beforeMs) / seconds / 10).toFixed(3)),
   };
-}
-
-/** The best of some starts, until the socket answers in HTTP/2; other work on the machine only adds to it. */
-async function timeStarts(agent: Restartable) {
-  let [wallMs, cpuMs] = [Infinity, Infinity];
-  for (let at = 0; at < starts; at++) {
-    await agent.process.stop();
-    const fromMs = performance.now();
-    const started = agent.launch();
-    while (!(await accepts(agent.socketPath))) {
-      started.assertRunning();
-      await sleep(4);
-    }
-    const session = connect('http://agent', { createConnection: () => dial(agent.socketPath) });
-    await once(session, 'remoteSettings', { signal: AbortSignal.timeout(60_000) });
-    wallMs = Math.min(wallMs, performance.now() - fromMs);
-    cpuMs = Math.min(cpuMs, exactCpuMs(started.pid));
-    session.destroy();
-  }
-  return { 'served after ms': Math.round(wallMs), 'CPU ms until then': Math.round(cpuMs) };
 }
