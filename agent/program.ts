@@ -7,4 +7,4 @@ crashPlainly();
 enablePrivateCompileCache({ env: process.env, uid: process.getuid?.() ?? 0 });
 
 // One import, so that all that every start needs is one file of the bundle.
-void import('./cli/commands.ts').then(({ main }) => main());
+void import('./cli/commands.ts').then(({ main }) => main(process));

@@ -5,6 +5,7 @@
  */
 import {
   existsSync,
+  globSync,
   readdirSync,
   readFileSync,
   realpathSync,
@@ -13,6 +14,7 @@ import {
 } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { build, type Plugin } from 'rolldown';
+import { runBundle } from '../common/process/bytecode.ts';
 
 /** Any other package is loaded from node_modules, as it is. */
 const joined = [
@@ -47,7 +49,7 @@ const [folder, ...programs] = process.argv.slice(2);
 if (folder === undefined) throw new Error('usage: see the top of this file');
 const root = realpathSync(folder);
 for (const program of programs) await bundle(join(root, program));
-// Last, because it changes how the modules of a program are read.
+// Last, because one program may import modules of another.
 for (const program of programs) await joinEntry(join(root, program));
 
 async function bundle(program: string): Promise<void> {
@@ -82,11 +84,14 @@ async function bundle(program: string): Promise<void> {
   writeFileSync(join(dir, 'LICENSES'), licensesOf(modules));
 }
 
-/** Makes `main.js` one CommonJS file that runs the bundle. Any Node must read it, to say that it is too old. */
+/**
+ * Makes `main.js` one CommonJS file that runs the bundle, and removes the modules that are in both. Any Node must read
+ * it, to say that it is too old.
+ */
 async function joinEntry(program: string): Promise<void> {
   const main = join(program, 'main.js');
-  const starter = `import { runBundle } from '../common/process/bytecode.js';
-    runBundle(__dirname + '/bundle', 'program.cjs');`;
+  const starter = `import { ${runBundle.name} as run } from '../common/process/bytecode.js';
+    run(__dirname + '/bundle', 'program.cjs');`;
   writeFileSync(join(program, 'program.js'), starter);
   await build({
     input: main,
@@ -103,7 +108,7 @@ async function joinEntry(program: string): Promise<void> {
       paths: (specifier) => specifier.replace(/^node:/, ''),
     },
   });
-  rmSync(join(program, 'program.js'));
+  for (const file of globSync(join(program, '**/*.{js,d.ts}'))) if (file !== main) rmSync(file);
   writeFileSync(join(program, 'package.json'), '{ "type": "commonjs" }\n');
 }
 

@@ -6,15 +6,15 @@ import { endWithReader } from '../../common/process/broken-pipe.ts';
 import { createRunCommand, type ProgramHost } from './run.ts';
 
 /** Runs the command that the process was started with. */
-export async function main(): Promise<void> {
-  const argv = process.argv.slice(2);
+export async function main(own: NodeJS.Process): Promise<void> {
+  const argv = own.argv.slice(2);
   const version = versionAbove(import.meta.url);
-  const { env, execArgv, pid, stderr, stdout } = process;
+  const { env, execArgv, pid, stderr, stdout } = own;
   // Opened only by a command that reads it.
-  const stdin = { [Symbol.asyncIterator]: () => process.stdin[Symbol.asyncIterator]() };
+  const stdin = { [Symbol.asyncIterator]: () => own.stdin[Symbol.asyncIterator]() };
   if (argv[0] !== 'run') endWithReader([stdout, stderr]);
 
-  process.exitCode = await runCli({
+  own.exitCode = await runCli({
     name: 'sigil-agent',
     version,
     commands: await loadCommands(argv[0], { version, pid, stdout, execArgv }),

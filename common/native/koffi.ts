@@ -1,4 +1,6 @@
+import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { arch } from 'node:os';
 
 /** The part of koffi that is used; its own declarations are loose. */
 export interface Koffi {
@@ -6,20 +8,30 @@ export interface Koffi {
   errno(): number;
 }
 
-/** The native part for glibc, as the pinned koffi lays it out. */
-const koffiForGlibc = `@koromix/koffi-linux-${process.arch}/linux_${process.arch}/koffi.node`;
-
-let koffi: unknown;
+let nativePart: unknown;
 
 /** Loaded when it is asked for: a machine may not have it. */
 export function requireKoffi(): unknown {
-  if (koffi !== undefined) return koffi;
   const require = createRequire(import.meta.url);
+  if (nativePart === undefined) nativePart = findNativePart(require, existsSync);
+  return nativePart === undefined ? require('koffi') : nativePart;
+}
+
+/**
+ * Koffi's own search for its native part takes ten times as long as loading it. Undefined where the search is needed:
+ * for another version, which may be laid out otherwise, and wherever musl is, because there the part for glibc may crash.
+ */
+export function findNativePart(
+  load: (path: string) => unknown,
+  exists: (path: string) => boolean,
+): object | undefined {
+  if (exists(`/lib/ld-musl-${arch() === 'arm64' ? 'aarch64' : 'x86_64'}.so.1`)) return undefined;
   try {
-    // Koffi's own search for it takes ten times as long as loading it.
-    koffi = require(koffiForGlibc);
+    const native = load(`@koromix/koffi-linux-${arch()}/linux_${arch()}/koffi.node`) as {
+      version: unknown;
+    };
+    return native.version === '3.3.4' ? native : undefined;
   } catch {
-    koffi = require('koffi');
+    return undefined;
   }
-  return koffi;
 }

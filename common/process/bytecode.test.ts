@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
@@ -65,6 +66,12 @@ for (const [how, damage] of Object.entries(damages)) {
     assert.deepEqual(fromBytecode, ['main.cjs']);
   });
 }
+
+test('a bundle whose entry has no usable bytecode is left to the loader of Node, which has a cache', () => {
+  const { bytecode, folder, start } = createBundle();
+  writeFileSync(join(dirname(bytecode), 'main.cjs'), 'rubbish');
+  assert.equal(start(), createRequire(import.meta.url)(join(folder, 'main.cjs')));
+});
 
 test('bytecode of another Node is not touched, and is gone after the next compilation', () => {
   const { bytecode, folder, fromBytecode, start } = createBundle();

@@ -1,5 +1,5 @@
 // Runs a bundle from bytecode that the build made: a read-only container has no compile cache (ADR 0015).
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
@@ -24,29 +24,27 @@ const checksumBytes = 4;
 
 /**
  * Runs the chunk `entry` of a bundle, and returns its exports. Bytecode that is missing, damaged, of other source or
- * refused by V8 costs time only. `onChunk` hears which chunks ran from bytecode.
+ * refused by V8 costs time only. `onChunk` hears of each chunk that is not left to Node's own loader.
  */
 export function runBundle(
   folder: string,
   entry: string,
   onChunk?: (name: string, isFromBytecode: boolean) => void,
 ): unknown {
-  const bytecode = join(folder, 'bytecode', thisNode);
   const nodeRequire = createRequire(join(folder, entry));
-  if (!existsSync(bytecode)) return nodeRequire(`./${entry}`);
+  const first = compile(folder, entry);
+  // Then no chunk is likely to fare better, and Node's loader has the compile cache.
+  if (!isFromBytecode(first)) return nodeRequire(`./${entry}`);
 
   const chunks = new Map<string, Chunk>();
-  const load = (name: string): unknown => {
-    const filename = join(folder, name);
-    const source = readFileSync(filename);
-    const cachedData = findBytecode(join(bytecode, name), source);
-    const script = new Script(wrap(source), { filename, ...(cachedData && { cachedData }) });
-    onChunk?.(name, script.cachedDataRejected === false);
+  const run = (name: string, script: Script): unknown => {
+    onChunk?.(name, isFromBytecode(script));
     const chunk: Chunk = { exports: {} };
     // Before it runs: chunks require each other in circles.
     chunks.set(name, chunk);
     try {
-      (script.runInThisContext() as ChunkBody)(chunk.exports, require, chunk, filename, folder);
+      const body = script.runInThisContext() as ChunkBody;
+      body(chunk.exports, require, chunk, join(folder, name), folder);
     } catch (error) {
       chunks.delete(name);
       throw error;
@@ -57,9 +55,9 @@ export function runBundle(
     if (!specifier.startsWith('./')) return nodeRequire(specifier);
     const name = specifier.slice('./'.length);
     const known = chunks.get(name);
-    return known === undefined ? load(name) : known.exports;
+    return known === undefined ? run(name, compile(folder, name)) : known.exports;
   }, nodeRequire);
-  return load(entry);
+  return run(entry, first);
 }
 
 /** Compiles every function of every chunk for the Node that runs this, in place of any earlier bytecode. */
@@ -78,6 +76,17 @@ export function writeBytecode(folder: string): void {
     checksum.writeUInt32BE(checksumOf(source, code));
     writeFileSync(join(bytecode, name), Buffer.concat([code, checksum]));
   }
+}
+
+function compile(folder: string, name: string): Script {
+  const filename = join(folder, name);
+  const source = readFileSync(filename);
+  const cachedData = findBytecode(join(folder, 'bytecode', thisNode, name), source);
+  return new Script(wrap(source), { filename, ...(cachedData && { cachedData }) });
+}
+
+function isFromBytecode(script: Script): boolean {
+  return script.cachedDataRejected === false;
 }
 
 /** V8 compares only the length of the source, and crashes on bytecode that is damaged. */

@@ -9,20 +9,23 @@ import { docker } from '../compose/harness/docker.ts';
 import { runCliOrFail } from '../local/harness/programs.ts';
 import { projectRoot } from '../local/harness/project.ts';
 
-test('the agent of the image runs from bytecode, also as a nobody in a read-only container', async () => {
-  const script = `import { runBundle } from '/opt/sigil/dist/common/process/bytecode.js';
-    process.argv = ['node', 'sigil-agent', '--version'];
-    runBundle('/opt/sigil/dist/agent/bundle', 'program.cjs', (name, is) => console.log(name, is));`;
+test('the agent of the image starts from bytecode and without TLS, also as a nobody in a read-only container', async () => {
+  const script = `const vm = require('node:vm');
+    vm.Script = class extends vm.Script {
+      runInThisContext() {
+        console.log('refused:', this.cachedDataRejected);
+        return super.runInThisContext();
+      }
+    };
+    process.on('exit', () => {
+      console.log('TLS:', process.moduleLoadList.includes('NativeModule tls'));
+      process.exitCode = 0;
+    });
+    process.argv = ['node', 'sigil-agent', 'run', '-config', '/no/such.conf'];
+    require('/usr/local/bin/sigil-agent');`;
   const container = ['run', '--rm', '--read-only', '--user=65534', '--entrypoint=node'];
-  const said = await docker([
-    ...container,
-    defaultImages.agent,
-    '--input-type=module',
-    '-e',
-    script,
-  ]);
-  assert.match(said, /^commands-.*\.cjs true$/m);
-  assert.doesNotMatch(said, / false$/m);
+  const said = await docker([...container, defaultImages.agent, '-e', script]);
+  assert.match(said, /^(refused: false\n){2,}TLS: false$/m);
 });
 
 for (const program of ['server', 'agent'] as const) {
