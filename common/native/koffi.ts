@@ -8,13 +8,17 @@ export interface Koffi {
   errno(): number;
 }
 
-let nativePart: unknown;
+let koffi: unknown;
 
 /** Loaded when it is asked for: a machine may not have it. */
 export function requireKoffi(): unknown {
-  const require = createRequire(import.meta.url);
-  if (nativePart === undefined) nativePart = findNativePart(require, existsSync);
-  return nativePart === undefined ? require('koffi') : nativePart;
+  if (koffi === undefined) koffi = findNativePart(createRequire(import.meta.url), existsSync);
+  return koffi === undefined ? requireKoffiOnAnyNode() : koffi;
+}
+
+/** By koffi's own loader, which throws on a Node so old that the native part would crash it. */
+export function requireKoffiOnAnyNode(): unknown {
+  return createRequire(import.meta.url)('koffi');
 }
 
 /**

@@ -1,4 +1,4 @@
-import { requireKoffi, type Koffi } from './koffi.ts';
+import { requireKoffiOnAnyNode, type Koffi } from './koffi.ts';
 
 /**
  * Runs another program in place of this one, as `exec` of a shell does: same process ID, environment, folder and
@@ -6,7 +6,7 @@ import { requireKoffi, type Koffi } from './koffi.ts';
  */
 export function replaceProcess(path: string, args: readonly string[]): void {
   try {
-    const libc = (requireKoffi() as Koffi).load(null);
+    const libc = (requireKoffiOnAnyNode() as Koffi).load(null);
     const fcntl = libc.func('int fcntl(int, int, ...)');
     const execv = libc.func('int execv(const char *, const char **)');
     // Node marks its standard streams as not to be inherited.
