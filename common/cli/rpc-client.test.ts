@@ -1,8 +1,14 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { test } from 'node:test';
+import { systemClock } from '../clock/clock.ts';
+import { SpiffeError } from '../errors/spiffe-error.ts';
+import { silentLogger } from '../log/logger.ts';
+import { createPeerTracker } from '../peertracker/peer-tracker.ts';
+import { serveUnary } from '../rpc/serve.ts';
+import { createRpcServer } from '../rpc/server/rpc-server.ts';
 import { healthService } from '../rpc/services/health.ts';
 import { temporaryFolder } from '../../testkit/temporary-folder.ts';
 import { withRpcClient } from './rpc-client.ts';
@@ -30,4 +36,21 @@ test('a program that takes the connection and says nothing is told as such, with
     }),
     { message: text },
   );
+});
+
+test('an agent that cannot reach its server is not taken for one that does not run', async (t) => {
+  const path = join(temporaryFolder(), 'agent.sock');
+  const check = (socketPath: string) =>
+    withRpcClient({ socketPath, peer: 'agent' }, (client) => client.call(healthService.Check, {}));
+  for (const socketPath of [path, relative('.', path)]) {
+    await assert.rejects(check(socketPath), /could not dial .*is the agent running\?/);
+  }
+
+  const reason = 'cannot connect: connect ECONNREFUSED 127.0.0.1:8081';
+  const refuse = () => Promise.reject(new SpiffeError('UNAVAILABLE', reason));
+  const methods = [serveUnary(healthService.Check, refuse)];
+  const agent = createRpcServer({ methods, log: silentLogger, clock: systemClock });
+  t.after(() => agent.close({ graceMs: 0 }));
+  await agent.listenUnix({ path, mode: 0o700, trackPeers: createPeerTracker() });
+  await assert.rejects(check(path), { message: `rpc error: code = Unavailable desc = ${reason}` });
 });

@@ -134,9 +134,10 @@ class ChannelClient implements RpcClient {
   /** Set when no connection came about. */
   #dialFault(error: RpcError): string | undefined {
     if (!hasCode(error, 'UNAVAILABLE', 'DEADLINE_EXCEEDED')) return undefined;
-    const [, reason] = /connect (E[A-Z]+)/.exec(error.message) ?? [];
-    if (reason === undefined) return undefined;
     const { socketPath, peer } = this.#options;
+    const [, reason, address = ''] = /connect (E[A-Z]+) (.*)/s.exec(error.message) ?? [];
+    // The other side may tell of a connection that it could not make itself.
+    if (reason === undefined || !address.startsWith(socketPath)) return undefined;
     const what = `could not dial ${JSON.stringify(socketPath)}: ${reasons.get(reason) ?? reason}`;
     if (reason === 'EACCES') return `${what}; its owner and group may open it`;
     return `${what}; is the ${peer} running? (-socketPath names its socket)`;
