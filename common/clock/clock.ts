@@ -12,10 +12,11 @@ export interface Clock {
 
 /** Node clamps longer timers to 1 ms; we wait in steps instead. */
 const longestTimerMs = 2 ** 31 - 1;
+const originMs = steadyMs() - process.uptime() * 1000;
 
 export const systemClock: Clock = {
   now: () => Date.now(),
-  monotonic: () => process.uptime() * 1000,
+  monotonic: () => steadyMs() - originMs,
   sleep(ms, signal) {
     return new Promise((resolve, reject) => {
       if (signal?.aborted === true) {
@@ -35,6 +36,12 @@ export const systemClock: Clock = {
   },
   after: (ms, run) => timer(ms, true, run),
 };
+
+/** As `performance.now`, which would load `node:perf_hooks`. */
+function steadyMs(): number {
+  const time = process.hrtime();
+  return time[0] * 1000 + time[1] / 1e6;
+}
 
 function timer(ms: number, unref: boolean, run: () => void): () => void {
   let handle: NodeJS.Timeout;
