@@ -1,6 +1,5 @@
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
 
 /** A socket without a kernel: keeps what is written, and takes bytes by `say`. */
 export class FakeSocket extends EventEmitter {
@@ -56,18 +55,8 @@ export class FakeSocket extends EventEmitter {
 
 /** TLS over a kernel that takes nothing unless told to. */
 export class FakeTlsSocket extends FakeSocket {
+  readonly encrypted = true;
   #waiting: (() => void)[] = [];
-
-  override asSocket() {
-    // Its methods need the real object, `instanceof` the other one.
-    return new Proxy(super.asSocket(), {
-      getPrototypeOf: () => TLSSocket.prototype,
-      get: (_, name) => {
-        const value: unknown = Reflect.get(this, name);
-        return typeof value === 'function' ? (value.bind(this) as unknown) : value;
-      },
-    });
-  }
 
   override write(bytes: Buffer, taken?: () => void): boolean {
     this.writableLength += bytes.length;
