@@ -31,8 +31,9 @@ for (const [name, clock, advance] of clocks) {
 
     test('timers fire in order of their time, and a cancelled one does not', async () => {
       const fired: string[] = [];
-      clock.after(4, () => fired.push('late'));
+      // In this order: on a busy machine milliseconds pass between two lines.
       clock.after(1, () => fired.push('early'));
+      clock.after(4, () => fired.push('late'));
       clock.after(2, () => fired.push('never'))();
       const all = clock.sleep(10);
       await advance(10);
@@ -41,3 +42,11 @@ for (const [name, clock, advance] of clocks) {
     });
   });
 }
+
+test('timers of the fake clock fire by their time, not by when they were set', async () => {
+  const clock = new FakeClock();
+  const fired: number[] = [];
+  for (const ms of [4, 1, 3]) clock.after(ms, () => fired.push(ms));
+  await clock.advance(4);
+  assert.deepEqual(fired, [1, 3, 4]);
+});
