@@ -236,6 +236,37 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
       );
     });
 
+    test('the kubelet judges redirected probes and unanswered hooks alike with and without the mesh', async () => {
+      // The application of the first container answers for all.
+      const probed = (name: string, path: string) => ({
+        ...box('exec sleep 9999', name),
+        readinessProbe: { ...lenientProbe, httpGet: { port: 8080, path } },
+      });
+      const hooked = {
+        ...box('exec sleep 9999', 'hooked'),
+        lifecycle: { postStart: { httpGet: { port: 8081 } } },
+      };
+      const containers = [
+        application,
+        probed('up', '/moved/moved/up'),
+        probed('down', '/moved/down'),
+        hooked,
+      ];
+      const places = ['twin', 'bank'];
+      await apply(
+        ...places.map((at) =>
+          object('Pod', `${at}/judged`, podSpec(containers, { restartPolicy: 'Never' })),
+        ),
+      );
+      for (const at of places) {
+        await waitForEvent(at, /Unhealthy +pod\/judged .*statuscode: 500/);
+        await waitForEvent(at, /FailedPostStartHook +pod\/judged/);
+        const ready = `kubectl -n ${at} get pod judged -o 'jsonpath={.status.containerStatuses[?(@.ready==true)].name}'`;
+        await waitForMatch(() => sh(ready), /^app up$/);
+        await sh(`kubectl -n ${at} delete pod judged`);
+      }
+    });
+
     test('a strict pod refuses a plaintext client, and explain gives the reason', async () => {
       await podIsReady('twin', 'stranger');
       await waitForMatch(() => get('bank', 'peers-0', 'ledger'), /answer/);

@@ -57,6 +57,7 @@ interface SidecarOptions {
   readonly isSelectedByPolicy?: boolean;
   /** Fields of the application's container. */
   readonly container?: object;
+  readonly moreContainers?: readonly Container[];
   /** Which release sets the rules. */
   readonly rules?: keyof typeof redirectScripts | 'none';
   /** Changes each argument of Envoy. */
@@ -187,7 +188,10 @@ export class Lab {
     } = options;
     const given: PodObject = {
       metadata: { annotations },
-      spec: { serviceAccountName: account, containers: [{ name: 'app', ...options.container }] },
+      spec: {
+        serviceAccountName: account,
+        containers: [{ name: 'app', ...options.container }, ...(options.moreContainers ?? [])],
+      },
     };
     const containers =
       account === 'legacy'

@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { get } from 'node:http';
+import { get, type IncomingMessage } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { json } from 'node:stream/consumers';
+import { createInterface } from 'node:readline';
+import { json, text } from 'node:stream/consumers';
 import { after, test } from 'node:test';
 import { eventually, when } from '../harness/poll.ts';
 import { Lab } from './lab.ts';
@@ -126,4 +127,135 @@ test("the application gets the kubelet's headers and no others, with its own por
     { name: 'X-Forwarded-Proto', value: 'https' },
   ];
   assert.deepEqual(await headersAt((await probeOf({ httpHeaders }, ...server)).url(), own), own);
+});
+
+/** Answers from `routes`, a JSON object of `PATH: [STATUS, LOCATION]`, and prints each request. `HOST` in a location is the pod's address. */
+const redirecting = `const [routes, port] = process.argv.slice(1);
+  http.createServer(({ url, headers, socket }, answer) => {
+    const [status = 404, location] = JSON.parse(routes)[url] ?? [];
+    fs.writeSync(1, JSON.stringify({ url, headers }) + '\\n');
+    const host = /^\\[.*]/.exec(headers.host)?.[0] ?? socket.localAddress.replace('::ffff:', '');
+    answer.writeHead(status, location ? { location: location.replace('HOST', host) } : {}).end('body of ' + url);
+  }).listen(port, () => console.log('listening'))`;
+
+type Routes = Record<string, [status: number, location?: string]>;
+
+/** Starts a strict pod with one readiness probe for each path. `ask` returns what a probe got, and the requests that it caused. */
+async function podWithRedirects(routes: Routes, paths: string[], more: object = {}, port = 8080) {
+  const pod = await lab.addPod();
+  const server = pod.spawn(process.execPath, '-e', redirecting, JSON.stringify(routes), `${port}`);
+  const lines = createInterface({ input: server.stdout })[Symbol.asyncIterator]();
+  await lines.next();
+  const sidecar = await lab.inject(pod, 'redirected', 'strict', {
+    moreContainers: paths.map((path, at) => ({
+      name: `c${at}`,
+      readinessProbe: { httpGet: { port, path, ...more } },
+    })),
+  });
+  await sidecar.started();
+  return async (path: string, headers = {}, host = pod.address) => {
+    const url = `http://${host}:15021/probe/c${paths.indexOf(path)}/readinessProbe`;
+    const [answer] = (await once(get(url, { headers, agent: false }), 'response')) as [
+      IncomingMessage,
+    ];
+    const body = await text(answer);
+    assert.deepEqual([body, answer.headers.location], [`body of ${path}`, undefined]);
+    pod.shell(`curl -s http://127.0.0.1:${port}/end`);
+    const requests: { url: string; headers: Record<string, string> }[] = [];
+    for (;;) {
+      const request = JSON.parse(String((await lines.next()).value)) as (typeof requests)[0];
+      if (request.url === '/end') return { status: answer.statusCode, requests, pod };
+      requests.push(request);
+    }
+  };
+}
+
+test('a probe follows redirects within its port, and its caller learns only the last status', async () => {
+  const chain = (name: string, redirects: number): Routes => ({
+    ...Object.fromEntries(
+      Array.from({ length: redirects }, (_, at) => [`/${name}${at}`, [302, `/${name}${at + 1}`]]),
+    ),
+    [`/${name}${redirects}`]: [200],
+  });
+  /** The redirect that a probe of `/N/a/b?q` gets, the path that the kubelet asks for next, and the probe's status. */
+  const cases: [status: number, location: string, next: string | undefined, result: number][] = [
+    [301, '/up', '/up', 200],
+    [302, '/down', '/down', 500],
+    [303, '/empty', '/empty', 200],
+    [307, 'c?r=/..#part', '/N/a/c?r=/..', 404],
+    [308, '.././c/..', '/N/', 404],
+    [302, '?r', '/N/a/b?r', 404],
+    [302, '/a b', '/a%20b', 404],
+    [302, 'http://HOST:8080/down', '/down', 500],
+    [302, '//HOST:8080', '/', 404],
+    [302, 'http://elsewhere.test:8080/down', undefined, 302],
+    [302, 'http://HOST:8081/down', undefined, 302],
+    [302, 'https://HOST:8080/down', undefined, 302],
+    [302, '/away', '/away', 302],
+    [300, '/down', undefined, 300],
+    [201, '/down', undefined, 201],
+  ];
+  const starts = cases.map((_, at) => `/${at}/a/b?q`);
+  const ask = await podWithRedirects(
+    {
+      ...Object.fromEntries(cases.map(([status, to], at) => [`/${at}/a/b?q`, [status, to]])),
+      ...{
+        '/up': [200],
+        '/down': [500],
+        '/empty': [204],
+        '/away': [302, 'http://elsewhere.test/'],
+      },
+      ...chain('nine', 9),
+      ...chain('ten', 10),
+    },
+    [...starts, '/nine0', '/ten0'],
+  );
+  for (const [at, [, location, next, result]] of cases.entries()) {
+    const { status, requests } = await ask(String(starts[at]));
+    assert.deepEqual(
+      [status, requests.slice(1).map(({ url }) => url)],
+      [result, next === undefined ? [] : [next.replace('N', String(at))]],
+      location,
+    );
+  }
+  const [nine, ten] = [await ask('/nine0'), await ask('/ten0')];
+  assert.deepEqual([nine.status, nine.requests.length], [200, 10]);
+  assert.deepEqual([ten.status, ten.requests.length], [508, 10]);
+  const absolute = String(starts[cases.findIndex(([, to]) => to === 'http://HOST:8080/down')]);
+  assert.equal((await ask(absolute, {}, `[${ten.pod.address6}]`)).status, 500);
+});
+
+test("a redirected probe keeps its own headers, and a caller's other headers never reach the application", async () => {
+  const ask = await podWithRedirects(
+    { '/': [302, '/next'], '/next': [302, 'http://HOST/last'], '/last': [200] },
+    ['/'],
+    { httpHeaders: ['Host', 'X-Token'].map((name) => ({ name, value: 'own' })) },
+    80,
+  );
+  const sent = { host: 'own', 'x-token': 'own', 'user-agent': 'kube-probe/1.37' };
+  const { status, requests, pod } = await ask('/', { ...sent, referer: '/admin' });
+  assert.equal(status, 200);
+  const followed = { ...sent, 'content-length': '0', 'x-envoy-internal': 'true' };
+  assert.deepEqual(
+    requests.map(({ headers }) => headers),
+    [sent, followed, { ...followed, host: pod.address }],
+  );
+});
+
+test('an HTTP hook fails only if the application does not answer', async () => {
+  const pod = await lab.addPod();
+  const server = pod.spawn(process.execPath, '-e', redirecting, '{"/":[503]}', '8080');
+  await once(server.stdout, 'data');
+  const lifecycle = {
+    postStart: { httpGet: { port: 8081 } },
+    preStop: { httpGet: { port: 8080 } },
+  };
+  await (await lab.inject(pod, 'hooked', 'strict', { container: { lifecycle } })).started();
+  const ask = (hook: string) =>
+    fetch(`http://${pod.address}:15021/probe/app/${hook}`, { redirect: 'manual' });
+  const [answered, unanswered] = [await ask('preStop'), await ask('postStart')];
+  assert.deepEqual([answered.status, answered.headers.has('sigil-flags')], [503, false]);
+  // cluster.test.ts shows that a kubelet takes this for a failure.
+  assert.equal(unanswered.status, 302);
+  assert.match(unanswered.headers.get('location') ?? '', /^%the sidecar got no answer/);
 });

@@ -314,7 +314,10 @@ test('a strict pod accepts plaintext only for its probes, its scrape and an excl
   assert.equal((await get('15021/probe/app/readinessProbe')).status, 200);
   assert.equal((await get('15021/probe/app/startupProbe')).status, 503);
   const moved = await get('15021/probe/app/preStop');
-  assert.deepEqual([moved.status, moved.headers.get('location')], [302, null]);
+  assert.deepEqual(
+    [moved.status, moved.headers.get('location'), await moved.text()],
+    [200, null, 'answer to /moved\n'],
+  );
   for (const path of [
     'probe/app/preStop/more',
     'probe/app/preStop?more',

@@ -3,7 +3,6 @@
  * metrics are still served under the prefixes `out_mesh` and `out_plain`, with the values of the matching cluster metrics.
  */
 import { typedConfig, type EnvoyMessage } from '../../envoy/messages.ts';
-import { extension } from './parts.ts';
 import { sidecar } from './sidecar.ts';
 
 /** Maps `envoy_tcp_downstream_*` to `envoy_cluster_upstream_*`. What one side receives, the other sends. */
@@ -33,9 +32,6 @@ function envoy_on_response(response)
     return sources[name] and line(name, 'out_mesh', '${sidecar.clusters.mesh}') .. '\\n' .. line(name, 'out_plain', '${sidecar.clusters.passthrough}')
   end)))
 end`;
-
-/** Does nothing on a route without `outboundMetricsRoute`. */
-export const outboundMetricsFilter = extension('filters.http.lua', 'Lua');
 
 export const outboundMetricsRoute: EnvoyMessage = {
   // The script reads the text format.

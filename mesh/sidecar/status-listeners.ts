@@ -1,18 +1,12 @@
 import { socketAddress, type EnvoyMessage } from '../../envoy/messages.ts';
-import { outboundMetricsFilter, outboundMetricsRoute } from './outbound-metrics.ts';
+import { outboundMetricsRoute } from './outbound-metrics.ts';
 import { extension, httpOptions, listenOn, speaksHttp2, staticCluster } from './parts.ts';
+import { probeScript, probeScriptRoute, type HttpProbe } from './probe-script.ts';
 import { sidecar } from './sidecar.ts';
 
 /** One plaintext request that the sidecar passes to the application: a probe, a hook or a scrape. `at` is where it arrives. */
 export type ProbeRoute = { readonly port: number; readonly usesTls?: boolean } & (
-  | {
-      readonly kind: 'http';
-      readonly at: string;
-      readonly path: string;
-      /** The lower-case names of the headers that the probe sets itself. */
-      readonly ownHeaders: readonly string[];
-      readonly passesQuery?: true;
-    }
+  | (HttpProbe & { readonly kind: 'http'; readonly at: string; readonly isScrape?: true })
   | { readonly kind: 'tcp'; readonly at: string; readonly periodSeconds: number }
   | { readonly kind: 'grpc'; readonly at: number }
 );
@@ -28,7 +22,9 @@ export function statusResources(
 ) {
   const clusters = [staticCluster('admin', adminAddress)];
   const listeners: EnvoyMessage[] = [];
-  const filters = [outboundMetricsFilter];
+  const hasHttpProbe = probes.some((probe) => probe.kind === 'http' && !probe.isScrape);
+  // It runs only the script that a route names.
+  const filters = [extension('filters.http.lua', 'Lua', hasHttpProbe ? probeScript : {})];
   const routes: EnvoyMessage[] = [
     { match: { path: '/ready' }, direct_response: { status: 200 } },
     {
@@ -115,7 +111,7 @@ function httpRoute(probe: ProbeRoute & { readonly kind: 'http' }, cluster: strin
   const bracket = (sign: string) => `%CEL(destination.address.startsWith('[') ? '${sign}' : '')%`;
   const host = `${bracket('[')}%DOWNSTREAM_LOCAL_ADDRESS_WITHOUT_PORT%${bracket(']')}:${probe.port}`;
   return {
-    match: matchGet(probe.at, probe.passesQuery),
+    match: matchGet(probe.at, probe.isScrape),
     route: {
       cluster,
       prefix_rewrite: probe.path,
@@ -125,8 +121,10 @@ function httpRoute(probe: ProbeRoute & { readonly kind: 'http' }, cluster: strin
     request_headers_to_remove: ['x-forwarded-proto'].filter(
       (name) => !probe.ownHeaders.includes(name),
     ),
-    // The kubelet would follow a redirect to a path that has no route here. Without `location`, it counts the redirect as success.
-    response_headers_to_remove: ['location'],
+    // A redirect would lead a scraper to a path that has no route here.
+    ...(probe.isScrape
+      ? { response_headers_to_remove: ['location'] }
+      : probeScriptRoute(probe, cluster)),
   };
 }
 

@@ -29,6 +29,7 @@ const grpcPorts = [
   ...Array.from({ length: lastGrpcProbe - firstGrpcProbe + 1 }, (_, at) => firstGrpcProbe + at),
   ...sidecar.spareGrpcProbePorts,
 ];
+const hookNames = ['postStart', 'preStop'];
 const scrape = { port: 'prometheus.io/port', path: 'prometheus.io/path' };
 
 /**
@@ -70,7 +71,7 @@ export class ProbeRewriter {
     const hooks = container['lifecycle'] as Record<string, unknown> | undefined;
     return {
       ...rewrite(container, ['startupProbe', 'readinessProbe', 'livenessProbe']),
-      ...(hooks && { lifecycle: rewrite(hooks, ['postStart', 'preStop']) }),
+      ...(hooks && { lifecycle: rewrite(hooks, hookNames) }),
     };
   }
 
@@ -93,7 +94,7 @@ export class ProbeRewriter {
       port: Number(port),
       path: requestPath(path),
       ownHeaders: [],
-      passesQuery: true,
+      isScrape: true,
     });
     return { ...annotations, [scrape.port]: String(status), [scrape.path]: at };
   }
@@ -130,6 +131,7 @@ export class ProbeRewriter {
         port,
         path: requestPath(httpGet.path),
         ownHeaders,
+        isHook: hookNames.includes(name),
       });
     }
     return {
