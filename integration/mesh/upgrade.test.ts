@@ -48,6 +48,7 @@ suite('the mesh of 0.2 on a kubeadm-like cluster', { skip, timeout: 1_200_000 },
       report = await load.stop();
     }
     t.diagnostic(`${report.requests} requests`);
+    if (report.failed > 0) t.diagnostic(await sigil.server('mesh', 'connections').catch(String));
     assertNoFailedRequests(report);
   }
 
