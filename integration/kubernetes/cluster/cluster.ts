@@ -98,20 +98,16 @@ export async function startCluster(tier: 1 | 2, options: ClusterOptions = {}): P
     if (existsSync(folder)) await run(script('down.sh'), [folder]);
     rmSync(parent, { recursive: true });
   };
-  const starting = bringUp(tier, folder, options);
-  const building = buildImages(options);
-  const load = async (node: Node) => {
-    await importImages(node, await building);
+  const addAliases = async (node: Node) => {
     for (const [name, image] of Object.entries(options.aliases ?? {})) {
       await run(node.nsexec, ['ctr', '-n', 'k8s.io', 'images', 'tag', image, name]);
     }
   };
   const node = nodeIn(folder, 'n1');
   try {
-    await Promise.all([starting, building]);
-    await load(node);
+    await bringUp(tier, folder, options);
+    await addAliases(node);
   } catch (error) {
-    await Promise.allSettled([starting, building]);
     await stop();
     throw error;
   }
@@ -159,7 +155,7 @@ export async function startCluster(tier: 1 | 2, options: ClusterOptions = {}): P
     async join() {
       const { stdout } = await run(script('join.sh'), [folder]);
       const second = nodeIn(stdout.trim(), 'n2');
-      await load(second);
+      await addAliases(second);
       return second;
     },
     stop,
@@ -174,6 +170,7 @@ async function bringUp(
 ): Promise<void> {
   const more = [
     ...likeOf(options),
+    ...(await buildImages(options)).flatMap((archive) => ['--image', archive]),
     ...(apiAudience === undefined ? [] : ['--api-audience', apiAudience]),
     ...(tokenWebhook === undefined ? [] : ['--token-webhook', tokenWebhook]),
   ];
@@ -198,12 +195,6 @@ async function buildImages(options: ClusterOptions): Promise<readonly string[]> 
   const cache = join(bin.trim(), '..', '..', 'images');
   const { stdout } = await run(script('images.sh'), [bin.trim(), cache, ...names]);
   return stdout.trim().split('\n');
-}
-
-async function importImages(node: Node, archives: readonly string[]): Promise<void> {
-  for (const archive of archives) {
-    await run(node.nsexec, ['ctr', '-n', 'k8s.io', 'images', 'import', archive]);
-  }
 }
 
 function nodeIn(folder: string, name: string): Node {

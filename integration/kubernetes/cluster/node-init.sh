@@ -103,15 +103,6 @@ api() {
   curl -sf --cacert "$pki/ca.crt" -H "Authorization: Bearer $(cat "$pki/admin.token")" "https://$control_plane_ip:443$1"
 }
 
-import_images() {
-  local archive
-  for _ in $(seq 100); do
-    ! ctr -n k8s.io version >/dev/null 2>&1 || break
-    sleep 0.1
-  done
-  for archive in "$images"/*.tar; do ctr -n k8s.io images import "$archive"; done
-}
-
 start_kubelet() {
   "$bin/kubelet" --config="$node/kubelet.yaml" --kubeconfig="$pki/kubelet-$node_name.conf" --hostname-override="$node_name" \
     --node-ip="$node_ip" --root-dir=/var/lib/kubelet --cert-dir=/var/lib/kubelet/pki -v=2 >>"$logs/kubelet.log" 2>&1 &
@@ -164,12 +155,10 @@ mount --make-rshared /
 make_network
 containerd --config "$node/containerd.toml" >"$logs/containerd.log" 2>&1 &
 [ "$index" != 1 ] || start_api_server
-import_images >"$logs/import.log" 2>&1 &
-importing=$!
 await api /readyz
 [ "$index" != 1 ] || start_controllers
 [ -z "$like" ] || start_proxy
-wait "$importing"
+await ctr version
 start_kubelet
 await is_node_ready
 await api /api/v1/namespaces/default/serviceaccounts/default

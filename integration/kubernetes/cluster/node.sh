@@ -9,6 +9,7 @@ start_node() {
   mkdir -p "$node"/{logs,kubelet,cni-state,cni,cni-bin,containerd,podlogs,conlogs,fake,manifests,fv}
   [ -e "$images/box.tar" ] || "$here/images.sh" "$bin" "$images" pause box >/dev/null
   [ -z "$like" ] || "$here/addon-images.sh" "$images"
+  "$here/unpack-images.sh" "$node/containerd" "$images"/*.tar "${archives[@]}"
   ln -s "$packages"/usr/lib/cni/* "$node/cni-bin/"
   write_containerd_config "$node"
   write_network_config "$node" "$pod_subnet"
@@ -16,7 +17,7 @@ start_node() {
   write_proxy_config "$node" "$node_name"
   local cluster_folder=$run control_plane_ip
   control_plane_ip=$(node_ip_of 1)
-  declare -p node like cluster_folder bin packages pki index node_name node_ip control_plane_ip images apiserver_flags |
+  declare -p node like cluster_folder bin packages pki index node_name node_ip control_plane_ip archives apiserver_flags |
     sed 's/^declare -- /declare -g /; s/^declare -a /declare -ga /' >"$node/variables.sh"
   make_cgroups "$node"
   (enter_node "$node") &

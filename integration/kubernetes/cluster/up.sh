@@ -2,7 +2,7 @@
 # Starts a Kubernetes cluster for tests and prints its state folder. Stop it with down.sh.
 #
 #   up.sh --tier 1|2 --run FOLDER [--like kubeadm] [--port N] [--version V] [--kubelet-config FILE]
-#         [--api-audience MORE] [--token-webhook URL]
+#         [--api-audience MORE] [--token-webhook URL] [--image ARCHIVE]…
 #
 # Tier 1: etcd and kube-apiserver on 127.0.0.1:PORT (and the two ports above it, for etcd): the real
 #         TokenRequest, TokenReview, RBAC and watches, in 5 s and 330 MB.
@@ -20,10 +20,12 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 . "$here/common.sh"
 
 tier='' run='' like='' token_webhook='' port=16443 version='' kubelet_config='' api_audiences=https://kubernetes.default.svc
+archives=()
 while [ $# -gt 0 ]; do
   case $1 in
     --tier) tier=$2 ;;
     --run) run=$(realpath -m "$2") ;;
+    --image) archives+=("$(realpath "$2")") ;;
     --like) like=$2 ;;
     --port) port=$2 ;;
     --version) version=$2 ;;
