@@ -24,6 +24,8 @@ chmod 755 "$staging"
 
 # Types are checked by `npm run check`; here that would slow down every install and image.
 tsc --noCheck -p tsconfig.build.json --outDir "$staging"
+# Only sigil/testing can be imported, so only it needs declarations.
+tsc --noCheck -p tsconfig.declarations.json --outDir "$staging"
 
 # Generated code is JavaScript already; a component's other files (schemas, samples) keep their place.
 if [ -d proto/gen ]; then
