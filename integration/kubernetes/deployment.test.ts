@@ -60,7 +60,7 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 1_20
     const before = await sigil.podOf('sigil', 'app.kubernetes.io/name=sigil-agent');
     await sigil.kubectl('-n', 'sigil', 'rollout', 'restart', 'daemonset/sigil-agent');
     await sigil.rolledOut('sigil', 'daemonset/sigil-agent');
-    await sleep(2_000);
+    for (const app of ['web', 'orders']) await sigil.untilServed(app);
     assertNoFailedRequests(await load.stop());
     assert.notEqual(await sigil.podOf('sigil', 'app.kubernetes.io/name=sigil-agent'), before);
   });

@@ -1,6 +1,7 @@
-// Follows docs/kubernetes.md word for word on a kubeadm-like cluster.
+// Follows docs/kubernetes.md word for word on a kubeadm-like cluster. Each test starts from the page's installation and
+// restores it, so any of them can run alone.
 import assert from 'node:assert/strict';
-import { after, before, suite, test } from 'node:test';
+import { after, afterEach, before, beforeEach, suite, test } from 'node:test';
 import type { Finding } from '../../common/catalog/finding.ts';
 import { readPage } from '../harness/page.ts';
 import { eventually, when } from '../harness/poll.ts';
@@ -23,18 +24,22 @@ suite('Sigil on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () => {
   });
   after(() => sigil.stop());
 
-  test("the page's commands install Sigil and two services that use mTLS at the restricted Pod Security level", async (t) => {
-    const [load = '', install = '', example = '', ...more] = commandsOf('Install');
+  const [load = '', install = '', example = '', ...more] = commandsOf('Install');
+  /** The last line that the page's commands printed. Undefined while the installation may be incomplete. */
+  let answer: string | undefined;
+  beforeEach(async () => {
+    if (answer !== undefined) return;
+    await sigil.follow(install);
+    answer = (await sigil.follow(example)).trim().split('\n').at(-1);
+  });
+  afterEach((t) => {
+    if (!(t as { passed?: boolean }).passed) answer = undefined;
+  });
+
+  test("the page's commands install Sigil and two services that use mTLS at the restricted Pod Security level", () => {
     assert.match(load, /^bash scripts\/load-images\.sh kind\n$/, 'the images are there already');
     assert.deepEqual(more, []);
-    const startedMs = performance.now();
-    await sigil.follow(install);
-    const installedMs = performance.now();
-    const answer = (await sigil.follow(example)).trim().split('\n').at(-1) ?? '';
-    const seconds = (ms: number) => (ms / 1000).toFixed(1);
-    t.diagnostic(`installed after ${seconds(installedMs - startedMs)} s`);
-    t.diagnostic(`first request over mTLS after ${seconds(performance.now() - startedMs)} s`);
-    assert.deepEqual(JSON.parse(answer), verifiedPeers);
+    assert.deepEqual(JSON.parse(answer ?? ''), verifiedPeers);
   });
 
   test('kubectl logs and exec reach the agent without a container name', async () => {
@@ -289,6 +294,7 @@ suite('Sigil on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () => {
   }
 
   test("removing the CSI driver too early blocks pod termination, the page's command finds those pods, and reinstalling it frees them", async () => {
+    answer = undefined;
     const [uninstall = ''] = commandsOf('Uninstall');
     const [removeExample = '', find = '', removeDriver = '', removeBase = ''] =
       uninstall.split('\n');
