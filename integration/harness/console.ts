@@ -1,4 +1,4 @@
-import { fromSources } from './programs.ts';
+import { sigilPrograms } from './programs.ts';
 import type { Workspace } from './workspace.ts';
 
 /** The line for the `server` section that `startConsole` needs. */
@@ -9,7 +9,7 @@ export function consoleSetting(workspace: Workspace): string {
 /** Starts the console and returns the address that it prints. */
 export function startConsole(workspace: Workspace, ...flags: readonly string[]): Promise<string> {
   const command = [
-    ...fromSources.server,
+    ...sigilPrograms.server,
     'console',
     '-port=0',
     `-socketPath=${workspace.path('console.sock')}`,

@@ -9,11 +9,16 @@ export interface Programs {
   readonly agent: readonly string[];
 }
 
-/** Our programs, from the sources. */
-export const fromSources: Programs = {
-  server: [process.execPath, 'server/main.ts'],
-  agent: [process.execPath, 'agent/main.ts'],
+/** Our programs: the sources, or the build that SIGIL_TEST_DIST=FOLDER names. A build starts sooner. */
+export const sigilPrograms: Programs = {
+  server: [process.execPath, mainOf('server')],
+  agent: [process.execPath, mainOf('agent')],
 };
+
+function mainOf(program: string): string {
+  const dist = process.env['SIGIL_TEST_DIST'];
+  return dist === undefined ? `${program}/main.ts` : `${dist}/${program}/main.js`;
+}
 
 /**
  * Returns the programs under test: Sigil's, or the real SPIRE's if SIGIL_TEST_SPIRE=FOLDER is set.
@@ -21,7 +26,7 @@ export const fromSources: Programs = {
  */
 export function defaultPrograms(): Programs {
   const spire = process.env['SIGIL_TEST_SPIRE'];
-  return spire === undefined ? fromSources : fromFolder(spire, 'spire');
+  return spire === undefined ? sigilPrograms : fromFolder(spire, 'spire');
 }
 
 /** Our programs or the real SPIRE's, which take the same arguments, from a folder of binaries. */

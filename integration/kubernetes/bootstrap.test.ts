@@ -7,7 +7,7 @@ import { after, afterEach, before, suite, test } from 'node:test';
 import { RunningAgent, type AgentOptions } from '../harness/agent.ts';
 import { freePort } from '../../testkit/network/free-port.ts';
 import { eventually, when } from '../harness/poll.ts';
-import { fromSources } from '../harness/programs.ts';
+import { sigilPrograms } from '../harness/programs.ts';
 import { RunningServer, type ServerOptions } from '../harness/server.ts';
 import { Workspace } from '../harness/workspace.ts';
 import { fetchIds, ownSelector, spire } from '../spire/peers.ts';
@@ -40,7 +40,7 @@ suite('bootstrap tokens under a profile', { skip: reasonToSkip(), timeout: 1_200
       enrollment_profile = "real"
     }`;
     configured = {
-      programs: fromSources,
+      programs: sigilPrograms,
       settings: [
         'ratelimit { attestation = false }',
         'audit_log_enabled = true',
@@ -113,7 +113,11 @@ suite('bootstrap tokens under a profile', { skip: reasonToSkip(), timeout: 1_200
   const usesOf = async (token: ClusterToken) => (await stored(token)).uses;
 
   function agentNamed(name: string, options: AgentOptions = {}): RunningAgent {
-    const agent = new RunningAgent(workspace, server, { programs: fromSources, ...options, name });
+    const agent = new RunningAgent(workspace, server, {
+      programs: sigilPrograms,
+      ...options,
+      name,
+    });
     writeFileSync(agent.bundlePath, bundle);
     return agent;
   }
@@ -267,8 +271,8 @@ suite('bootstrap tokens under a profile', { skip: reasonToSkip(), timeout: 1_200
   test('ENR-3 ENR-4 SA-4 an enrolled agent needs only its X509-SVID, and its node comes from the cluster', async () => {
     const claims = ['MY_NODE_NAME=n3', 'KUBERNETES_SERVICE_HOST=203.0.113.1', 'POD_UID=x'];
     const open = 'NODE_OPTIONS=--report-on-fatalerror';
-    const agentCommand = ['/usr/bin/env', open, ...claims, ...fromSources.agent];
-    const programs = { ...fromSources, agent: agentCommand };
+    const agentCommand = ['/usr/bin/env', open, ...claims, ...sigilPrograms.agent];
+    const programs = { ...sigilPrograms, agent: agentCommand };
     const { agent, path } = await psatAgent('svid', 'agent-1', { programs });
     await agent.start();
     assert.match(agent.process.output, /The memory of the agent is open.*--report-on-fatalerror/);

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '../harness/poll.ts';
 import { freePort } from '../../testkit/network/free-port.ts';
-import { fromSources } from '../harness/programs.ts';
+import { sigilPrograms } from '../harness/programs.ts';
 import { RunningServer, startServer } from '../harness/server.ts';
 import { Workspace } from '../harness/workspace.ts';
 import { createKubePki } from '../../testkit/kubernetes/kube-pki.ts';
@@ -35,7 +35,7 @@ suite('enrollment and its API server', { skip: reasonToSkip(), timeout: 1_200_00
     k8s = await EnrolledCluster.start({ apiAudience: unlisted, tokenWebhook: webhook.url });
     await Promise.all(clusters.map((name) => k8s.writeReviewer(reviewerOf(name))));
     server = await startServer(workspace, {
-      programs: fromSources,
+      programs: sigilPrograms,
       settings: [
         'ratelimit { attestation = false }',
         'enrollment { production = true, refusals_per_second = 1 }',
@@ -248,7 +248,7 @@ suite('enrollment and its API server', { skip: reasonToSkip(), timeout: 1_200_00
         workspace,
         {
           name: 'asking',
-          programs: fromSources,
+          programs: sigilPrograms,
           settings: [`enrollment { production = ${production} }`],
           plugins: [pluginOf([clusterBlock('asking', reviewerOf(reviewer), unlisted, more)])],
         },

@@ -6,7 +6,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { hasCode } from '../../common/errors/spiffe-error.ts';
 import { RunningAgent } from '../harness/agent.ts';
 import { eventually, when } from '../harness/poll.ts';
-import { fromSources, runCli } from '../harness/programs.ts';
+import { sigilPrograms, runCli } from '../harness/programs.ts';
 import { projectRoot } from '../harness/project.ts';
 import { startServer, type RunningServer } from '../harness/server.ts';
 import { Workspace } from '../harness/workspace.ts';
@@ -39,7 +39,7 @@ suite(
       const starting = EnrolledCluster.start();
       [k8s, metricsPort] = await Promise.all([starting, freePort()]);
       server = await startServer(workspace, {
-        programs: fromSources,
+        programs: sigilPrograms,
         settings: [
           'ratelimit { attestation = false }',
           'audit_log_enabled = true',
@@ -422,7 +422,7 @@ suite(
     });
 
     const programs = [
-      ['ours', 'n1', fromSources],
+      ['ours', 'n1', sigilPrograms],
       ['spire', 'n2', spire],
     ] as const;
     test('Sigil and SPIRE agents enroll, and re-attest within a sync after a new profile version', async () => {

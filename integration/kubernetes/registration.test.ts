@@ -18,7 +18,7 @@ import { certificatesToPem } from '../../common/x509/pem.ts';
 import { attestWith, type ClientIdentity } from '../../testkit/server/running-server.ts';
 import { startAgent } from '../harness/agent.ts';
 import { eventually, when } from '../harness/poll.ts';
-import { fromSources, type Programs } from '../harness/programs.ts';
+import { sigilPrograms, type Programs } from '../harness/programs.ts';
 import { startServer, type RunningServer } from '../harness/server.ts';
 import { Workspace } from '../harness/workspace.ts';
 import { reasonToSkip, startCluster, type Cluster } from './cluster/cluster.ts';
@@ -59,7 +59,7 @@ suite('registration on a real API server', { skip: reasonToSkip(), timeout: 1_20
     await create('namespaces', 'shop');
     const block = `service_account_allow_list = ["sigil:sigil-agent"], kube_config_file = "${workspace.path('sigil-server')}"`;
     server = await startServer(workspace, {
-      programs: fromSources,
+      programs: sigilPrograms,
       settings: ['registration { cluster "main" {} }', 'ratelimit { attestation = false }'],
       nodeAttestors: [`"k8s_psat" { plugin_data { clusters = { "main" = { ${block} } } } }`],
     });
@@ -209,7 +209,7 @@ suite('registration on a real API server', { skip: reasonToSkip(), timeout: 1_20
   }
 
   test('the Sigil agent serves a new account without waiting for its next poll', async (t) => {
-    const served = await addAgent('ours', fromSources, '1h');
+    const served = await addAgent('ours', sigilPrograms, '1h');
     await served('nobody', 0);
     const distancesMs: number[] = [];
     for (let at = 0; at < 100; at++) {

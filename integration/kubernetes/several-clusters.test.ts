@@ -11,7 +11,7 @@ import { delegatedIdentityService } from '../../common/rpc/services/delegated-id
 import { chartFolder, helmPath } from '../../scripts/chart/render.ts';
 import { freePort } from '../../testkit/network/free-port.ts';
 import { eventually } from '../harness/poll.ts';
-import { fromSources, runCli, runCliOrFail } from '../harness/programs.ts';
+import { sigilPrograms, runCli, runCliOrFail } from '../harness/programs.ts';
 import { Workspace } from '../harness/workspace.ts';
 import { reasonToSkip, startCluster, type Cluster } from './cluster/cluster.ts';
 import { agentsCluster, serversCluster } from './helm/rendered.ts';
@@ -93,12 +93,12 @@ suite('the chart in two clusters', { skip: reasonToSkip(), timeout: 1_200_000 },
       .replace('service_account_allow_list', `kube_config_file = "${own}"\n$&`)
       .replace('configmap_name', `kubeconfig_path = "${own}"\n$&`);
     serverConfig = write('server.conf', text);
-    workspace.start('server', [...fromSources.server, 'run', '-config', serverConfig]);
+    workspace.start('server', [...sigilPrograms.server, 'run', '-config', serverConfig]);
   });
   after(() => workspace.dispose());
 
   const server = (line: string) =>
-    runCliOrFail([...fromSources.server, ...line.split(' '), '-socketPath', socketPath]);
+    runCliOrFail([...sigilPrograms.server, ...line.split(' '), '-socketPath', socketPath]);
 
   async function startAgentOfParis() {
     const bundle = await eventually('the bundle is published there', async () => {
@@ -115,7 +115,7 @@ suite('the chart in two clusters', { skip: reasonToSkip(), timeout: 1_200_000 },
       .replace('cluster =', `token_path = "${write('token', token.trim())}"\n$&`)
       .replace(/WorkloadAttestor "k8s"[^}]+/, 'WorkloadAttestor "unix" { plugin_data {');
     return workspace.start('agent', [
-      ...fromSources.agent,
+      ...sigilPrograms.agent,
       'run',
       '-config',
       write('agent.conf', text),
@@ -165,7 +165,7 @@ suite('the chart in two clusters', { skip: reasonToSkip(), timeout: 1_200_000 },
 
   test('the server has all permissions that it needs in the second cluster', async () => {
     const check = [
-      ...fromSources.server,
+      ...sigilPrograms.server,
       'k8s',
       'check',
       '-config',

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { helmPath } from '../../scripts/chart/render.ts';
 import { eventually } from '../harness/poll.ts';
-import { fromSources } from '../harness/programs.ts';
+import { sigilPrograms } from '../harness/programs.ts';
 import { RunningServer } from '../harness/server.ts';
 import { Workspace } from '../harness/workspace.ts';
 import type { Deployment } from '../kubernetes/deployment.ts';
@@ -175,8 +175,8 @@ export function testOutsideCallers(deployment: () => Deployment): void {
       }
     } }`;
     const programs = {
-      ...fromSources,
-      server: ['nsenter', '-t', partner.pid, '-n', ...fromSources.server],
+      ...sigilPrograms,
+      server: ['nsenter', '-t', partner.pid, '-n', ...sigilPrograms.server],
     };
     far = new RunningServer(
       workspace,

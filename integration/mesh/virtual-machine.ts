@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { envoyBinary } from '../../testkit/envoy/envoy-binary.ts';
 import { eventually } from '../harness/poll.ts';
-import { fromSources, runCli, runCliOrFail, type CliResult } from '../harness/programs.ts';
+import { sigilPrograms, runCli, runCliOrFail, type CliResult } from '../harness/programs.ts';
 import type { Workspace } from '../harness/workspace.ts';
 
 const pathOf = (relative: string) => new URL(relative, import.meta.url).pathname;
@@ -162,7 +162,7 @@ export class VirtualMachine {
       '-envoy',
       '/run/envoy',
     ];
-    return runCli(this.command(...fromSources.agent, 'mesh', 'install', ...input, ...flags));
+    return runCli(this.command(...sigilPrograms.agent, 'mesh', 'install', ...input, ...flags));
   }
 
   async join(workload: object): Promise<void> {
@@ -171,7 +171,7 @@ export class VirtualMachine {
   }
 
   uninstall(): Promise<string> {
-    return runCliOrFail(this.command(...fromSources.agent, 'mesh', 'uninstall'));
+    return runCliOrFail(this.command(...sigilPrograms.agent, 'mesh', 'uninstall'));
   }
 
   /** Requests a URL on new connections until the returned function is called, which asserts that no request failed. */

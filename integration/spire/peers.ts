@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RunningAgent } from '../harness/agent.ts';
-import { fromFolder, fromSources, runCli, type Programs } from '../harness/programs.ts';
+import { fromFolder, sigilPrograms, runCli, type Programs } from '../harness/programs.ts';
 import type { RunningServer } from '../harness/server.ts';
 import { projectRoot } from '../harness/workspace.ts';
 
@@ -20,7 +20,7 @@ export const spire: Programs = fromFolder(
   'spire',
 );
 
-export const ours = fromSources;
+export const ours = sigilPrograms;
 
 /** The mixed pairings of Sigil and SPIRE that must work. */
 export const pairings: readonly { readonly name: string; readonly programs: Programs }[] = [

@@ -8,7 +8,7 @@ import { azureImds as agentSide } from '../../../agent/plugins/NodeAttestor/azur
 import { azureImds } from '../../../server/plugins/NodeAttestor/azure_imds/azure-imds.ts';
 import { temporaryFolder } from '../../../testkit/temporary-folder.ts';
 import { Reply, serveWeb } from '../../../testkit/network/web-service.ts';
-import { fromSources } from '../../harness/programs.ts';
+import { sigilPrograms } from '../../harness/programs.ts';
 import { inWorkspace } from '../../harness/workspace.ts';
 import { attestNodes } from '../../spire/attested-nodes.ts';
 import { assertRefused, flipped } from '../exchange.ts';
@@ -91,7 +91,7 @@ test('azure_imds gives a machine the same ID and selectors as SPIRE', () =>
       allowed_vm_tags: ['team'],
       restrict_to_subscriptions: [ids.subscription],
     });
-    const { nodes } = await attestNodes(workspace, fromSources, 'azure_imds', {
+    const { nodes } = await attestNodes(workspace, sigilPrograms, 'azure_imds', {
       server,
       agents: [await serveMetadata({})],
     });

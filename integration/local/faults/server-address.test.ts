@@ -4,7 +4,7 @@ import { networkInterfaces } from 'node:os';
 import { test } from 'node:test';
 import { startAgent, type RunningAgent } from '../../harness/agent.ts';
 import { eventually, when } from '../../harness/poll.ts';
-import { fromSources } from '../../harness/programs.ts';
+import { sigilPrograms } from '../../harness/programs.ts';
 import { startServer } from '../../harness/server.ts';
 import { inWorkspace } from '../../harness/workspace.ts';
 
@@ -30,7 +30,7 @@ test("an agent reconnects when the server's name resolves to a new address", () 
     writeFileSync(hosts, `127.0.0.1 ${host}\n`);
     const server = await startServer(workspace);
     const agent = await startAgent(workspace, server, {
-      programs: { ...fromSources, agent: withHosts(hosts, fromSources.agent) },
+      programs: { ...sigilPrograms, agent: withHosts(hosts, sigilPrograms.agent) },
       serverAddress: host,
     });
     const selectors = [`unix:uid:${process.getuid?.() ?? 0}`];
@@ -64,7 +64,7 @@ test('agents reach a server over IPv6 by ::1, by [::1] and by an IPv6-only name'
     const agents = await Promise.all(
       ['::1', '[::1]', host].map((serverAddress, at) =>
         startAgent(workspace, server, {
-          programs: { ...fromSources, agent: withHosts(hosts, fromSources.agent) },
+          programs: { ...sigilPrograms, agent: withHosts(hosts, sigilPrograms.agent) },
           ...{ name: `agent-${at}`, serverAddress },
         }),
       ),

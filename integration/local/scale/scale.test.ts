@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
 import { startAgent, type RunningAgent } from '../../harness/agent.ts';
 import { eventually, when } from '../../harness/poll.ts';
-import { fromSources, runCliOrFail } from '../../harness/programs.ts';
+import { sigilPrograms, runCliOrFail } from '../../harness/programs.ts';
 import { startServer, type RunningServer } from '../../harness/server.ts';
 import { inWorkspace } from '../../harness/workspace.ts';
 import { openStreamGroup, type StreamGroup } from './stream-group.ts';
@@ -33,7 +33,7 @@ test(`with ${entries} entries and ${streams} streams, each CA change sends one m
     workspace.defer(() => group.close());
     await everyStreamHas(group, 1);
     await eventually('the agent has every entry', async () => {
-      const command = [...fromSources.agent, 'status', '-output', 'json'];
+      const command = [...sigilPrograms.agent, 'status', '-output', 'json'];
       const out = await runCliOrFail([...command, '-socketPath', agent.adminSocketPath]);
       // The token's alias is one more.
       return when((JSON.parse(out) as { entries: number }).entries >= entries);
