@@ -135,7 +135,7 @@ const redirecting = `const [routes, port] = process.argv.slice(1);
     const [status = 404, location] = JSON.parse(routes)[url] ?? [];
     fs.writeSync(1, JSON.stringify({ url, headers }) + '\\n');
     const host = /^\\[.*]/.exec(headers.host)?.[0] ?? socket.localAddress.replace('::ffff:', '');
-    answer.writeHead(status, location ? { location: location.replace('HOST', host) } : {}).end('body of ' + url);
+    answer.writeHead(status, location !== undefined ? { location: location.replace('HOST', host) } : {}).end('body of ' + url);
   }).listen(port, () => console.log('listening'))`;
 
 type Routes = Record<string, [status: number, location?: string]>;
@@ -185,7 +185,10 @@ test('a probe follows redirects within its port, and its caller learns only the 
     [307, 'c?r=/..#part', '/N/a/c?r=/..', 404],
     [308, '.././c/..', '/N/', 404],
     [302, '?r', '/N/a/b?r', 404],
-    [302, '/a b', '/a%20b', 404],
+    [302, '/a b/"%41|;=', '/a%20b/%22%41%7C;=', 404],
+    [302, 'c//d', '/N/a/c//d', 404],
+    [302, '', undefined, 302],
+    [302, 'com.example.app:login', undefined, 302],
     [302, 'http://HOST:8080/down', '/down', 500],
     [302, '//HOST:8080', '/', 404],
     [302, 'http://elsewhere.test:8080/down', undefined, 302],
@@ -235,27 +238,58 @@ test("a redirected probe keeps its own headers, and a caller's other headers nev
   const sent = { host: 'own', 'x-token': 'own', 'user-agent': 'kube-probe/1.37' };
   const { status, requests, pod } = await ask('/', { ...sent, referer: '/admin' });
   assert.equal(status, 200);
-  const followed = { ...sent, 'content-length': '0', 'x-envoy-internal': 'true' };
+  const followed = { ...sent, 'x-envoy-internal': 'true' };
   assert.deepEqual(
     requests.map(({ headers }) => headers),
     [sent, followed, { ...followed, host: pod.address }],
   );
+  const changed = await ask('/', { ...sent, 'x-token': '/admin' });
+  assert.deepEqual([changed.status, changed.requests.length], [302, 1]);
 });
 
-test('an HTTP hook fails only if the application does not answer', async () => {
+test('an HTTP/2 server sees the scheme https in a probe and in its redirect', async () => {
+  const [key, certificate] = keyFiles(...curve('P-256'));
+  const server = `http2.createSecureServer({ key: fs.readFileSync('${key}'), cert: fs.readFileSync('${certificate}') }, ({ scheme, authority, url }, answer) =>
+    answer.writeHead(scheme !== 'https' ? 500 : url === '/' ? 302 : 418, { location: 'https://' + authority + '/next' }).end()).listen(8443)`;
+  const { url } = await probeOf({ scheme: 'HTTPS' }, process.execPath, '-e', server);
+  assert.equal((await fetch(url())).status, 418);
+});
+
+test('an HTTP hook fails only if the application does not answer, or redirects forever', async () => {
   const pod = await lab.addPod();
-  const server = pod.spawn(process.execPath, '-e', redirecting, '{"/":[503]}', '8080');
-  await once(server.stdout, 'data');
-  const lifecycle = {
-    postStart: { httpGet: { port: 8081 } },
-    preStop: { httpGet: { port: 8080 } },
-  };
-  await (await lab.inject(pod, 'hooked', 'strict', { container: { lifecycle } })).started();
-  const ask = (hook: string) =>
-    fetch(`http://${pod.address}:15021/probe/app/${hook}`, { redirect: 'manual' });
-  const [answered, unanswered] = [await ask('preStop'), await ask('postStart')];
-  assert.deepEqual([answered.status, answered.headers.has('sigil-flags')], [503, false]);
-  // cluster.test.ts shows that a kubelet takes this for a failure.
-  assert.equal(unanswered.status, 302);
-  assert.match(unanswered.headers.get('location') ?? '', /^%the sidecar got no answer/);
+  const routes = JSON.stringify({ '/down': [503], '/loop': [302, '/loop'] });
+  await once(pod.spawn(process.execPath, '-e', redirecting, routes, '8080').stdout, 'data');
+  // Envoy refuses this answer, and Go's client accepts it.
+  const malformed = `net.createServer((socket) => socket.on('data', () => socket.end('HTTP/1.1 204 No Content\\r\\ncontent-length: 2\\r\\n\\r\\n'))).listen(8082, console.log)`;
+  await once(pod.spawn(process.execPath, '-e', malformed).stdout, 'data');
+  const hooks = [
+    { port: 8080, path: '/down' },
+    { port: 8082 },
+    { port: 8081 },
+    { port: 8080, path: '/loop' },
+  ];
+  const moreContainers = hooks.map((httpGet, at) => ({
+    name: `c${at}`,
+    lifecycle: { postStart: { httpGet } },
+  }));
+  await (await lab.inject(pod, 'hooked', 'strict', { moreContainers })).started();
+  const answers = await Promise.all(
+    moreContainers.map(({ name }) =>
+      fetch(`http://${pod.address}:15021/probe/${name}/postStart`, { redirect: 'manual' }),
+    ),
+  );
+  // cluster.test.ts shows that a kubelet takes a malformed redirect for a failure.
+  assert.deepEqual(
+    answers.map(({ status, headers }) => [
+      status,
+      headers.get('location'),
+      headers.get('sigil-flags'),
+    ]),
+    [
+      [503, null, null],
+      [502, null, null],
+      [302, '%the sidecar got no answer from the application', null],
+      [302, '%too many redirects', null],
+    ],
+  );
 });

@@ -23,7 +23,7 @@ export function statusResources(
   const clusters = [staticCluster('admin', adminAddress)];
   const listeners: EnvoyMessage[] = [];
   const hasHttpProbe = probes.some((probe) => probe.kind === 'http' && !probe.isScrape);
-  // It runs only the script that a route names.
+  // The Lua filter runs only the script that a route names.
   const filters = [extension('filters.http.lua', 'Lua', hasHttpProbe ? probeScript : {})];
   const routes: EnvoyMessage[] = [
     { match: { path: '/ready' }, direct_response: { status: 200 } },
@@ -116,11 +116,9 @@ function httpRoute(probe: ProbeRoute & { readonly kind: 'http' }, cluster: strin
       cluster,
       prefix_rewrite: probe.path,
       timeout: '0s',
-      ...(!probe.ownHeaders.includes('host') && { host_rewrite: host }),
+      ...(!probe.ownHeaders.has('host') && { host_rewrite: host }),
     },
-    request_headers_to_remove: ['x-forwarded-proto'].filter(
-      (name) => !probe.ownHeaders.includes(name),
-    ),
+    request_headers_to_remove: ['x-forwarded-proto'].filter((name) => !probe.ownHeaders.has(name)),
     // A redirect would lead a scraper to a path that has no route here.
     ...(probe.isScrape
       ? { response_headers_to_remove: ['location'] }
@@ -150,6 +148,8 @@ function httpListener(
     // A preStop hook may take the whole grace period.
     stream_idle_timeout: '0s',
     generate_request_id: false,
+    // Otherwise an HTTP/2 server would take an HTTPS probe for plaintext.
+    scheme_header_transformation: { match_upstream: true },
     route_config: { virtual_hosts: [{ name, domains: ['*'], routes }] },
     http_filters: [
       ...filters,

@@ -15,7 +15,7 @@ type Handler = Readonly<
       | (Target & {
           readonly path?: string;
           readonly scheme?: string;
-          readonly httpHeaders?: readonly { readonly name: string }[];
+          readonly httpHeaders?: readonly { readonly name: string; readonly value?: string }[];
         })
       | undefined;
     tcpSocket: Target | undefined;
@@ -93,7 +93,7 @@ export class ProbeRewriter {
       at,
       port: Number(port),
       path: requestPath(path),
-      ownHeaders: [],
+      ownHeaders: new Map(),
       isScrape: true,
     });
     return { ...annotations, [scrape.port]: String(status), [scrape.path]: at };
@@ -123,7 +123,12 @@ export class ProbeRewriter {
     const at = `/probe/${key}`;
     if (httpGet === undefined) this.routes.push({ kind: 'tcp', at, port, periodSeconds });
     else {
-      const ownHeaders = httpGet.httpHeaders?.map((header) => header.name.toLowerCase()) ?? [];
+      const byName = Map.groupBy(httpGet.httpHeaders ?? [], (header) => header.name.toLowerCase());
+      const ownHeaders = new Map(
+        byName
+          .entries()
+          .map(([header, all]) => [header, all.map(({ value = '' }) => value.trim()).join()]),
+      );
       this.routes.push({
         kind: 'http',
         usesTls: httpGet.scheme === 'HTTPS',
