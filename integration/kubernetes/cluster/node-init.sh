@@ -103,7 +103,10 @@ api() {
   curl -sf --cacert "$pki/ca.crt" -H "Authorization: Bearer $(cat "$pki/admin.token")" "https://$control_plane_ip:443$1"
 }
 
-start_kubelet() {
+# Starts the kubelet unless it runs. It exits if containerd is still loading its images, and tests restart it by killing
+# it. While the file `kubelet-stay-down` exists, it is not started.
+keep_kubelet_running() {
+  if kill -0 "$(cat "$node/kubelet.inner-pid" 2>/dev/null)" 2>/dev/null || [ -e "$node/kubelet-stay-down" ]; then return 0; fi
   "$bin/kubelet" --config="$node/kubelet.yaml" --kubeconfig="$pki/kubelet-$node_name.conf" --hostname-override="$node_name" \
     --node-ip="$node_ip" --root-dir=/var/lib/kubelet --cert-dir=/var/lib/kubelet/pki -v=2 >>"$logs/kubelet.log" 2>&1 &
   echo $! >"$node/kubelet.inner-pid"
@@ -122,6 +125,7 @@ await() {
 }
 
 is_node_ready() {
+  keep_kubelet_running
   api "/api/v1/nodes/$node_name" | jq -e '.status.conditions[]? | select(.type == "Ready" and .status == "True")'
 }
 
@@ -159,16 +163,12 @@ await api /readyz
 [ "$index" != 1 ] || start_controllers
 [ -z "$like" ] || start_proxy
 await ctr version
-start_kubelet
 await is_node_ready
 await api /api/v1/namespaces/default/serviceaccounts/default
 touch "$node/ready"
 
-# Tests restart the kubelet by killing it. While the file `kubelet-stay-down` exists, it is not restarted.
 while :; do
-  if ! kill -0 "$(cat "$node/kubelet.inner-pid")" 2>/dev/null && [ ! -e "$node/kubelet-stay-down" ]; then
-    start_kubelet
-  fi
+  keep_kubelet_running
   sleep 1 &
   wait $! || true
 done

@@ -4,7 +4,7 @@
 #   unpack-images.sh FOLDER ARCHIVE…
 #
 # An import takes seconds of CPU, and the suites start about twenty nodes. So the state after each archive is cached, under
-# a hash of the archives so far, and a node gets hard links to it. Archives are identified by their path and size.
+# a hash of the archives so far, and a node gets hard links to it. An archive that was rebuilt counts as another.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # shellcheck source=common.sh
@@ -19,10 +19,12 @@ flock 8
 # copy FROM TO: containerd changes no file in place, except its databases.
 copy() {
   local database
-  if [ "$(stat -c %d "$1")" != "$(stat -c %d "$2")" ]; then
+  # Hard links cannot cross mounts.
+  if ! ln "$cache/.lock-unpacked" "$2/link" 2>/dev/null; then
     cp -a "$1/." "$2"
     return
   fi
+  rm "$2/link"
   cp -al "$1/." "$2"
   for database in "$1"/*/*.db; do
     [ ! -e "$database" ] || cp --remove-destination "$database" "$2/${database#"$1"/}"
@@ -43,7 +45,7 @@ import() {
 
 key=$(containerd --version) state=$states/empty
 for archive in "$@"; do
-  key=$(stat -c "$key %n %s" "$archive" | sha256sum | cut -c1-16)
+  key=$(stat -c "$key %n %s %i %W" "$archive" | sha256sum | cut -c1-16)
   if [ ! -e "$states/$key" ]; then
     rm -rf "$states/partial"
     mkdir "$states/partial"
@@ -55,7 +57,7 @@ for archive in "$@"; do
   touch "$state"
 done
 copy "$state" "$target"
-# Those of an older tree. One is moved first, so that no half of it stays under its name.
+# Delete the states that were unused for two hours. Rename each first, so that an interrupted delete leaves no partial state.
 for state in $(find "$states" -mindepth 1 -maxdepth 1 -mmin +120 -name '????????????????' -printf '%f\n'); do
   rm -rf "$states/partial"
   mv "$states/$state" "$states/partial"
