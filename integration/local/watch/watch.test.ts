@@ -136,6 +136,9 @@ test('the watch resumes after the server is killed and restarted', async (t) => 
   const times = agent.process.output.split('Watching the server for changes').length - 1;
   await server.process.stop('SIGKILL');
   await server.start();
+  // The old channel may still wait to reconnect, and would fail a call until then.
+  admin.close();
+  admin = dialUnix(server.socketPath);
   await watching(times + 1);
   const startedMs = performance.now();
   await createByApi('after-restart');
