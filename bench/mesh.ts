@@ -126,7 +126,7 @@ async function calls(): Promise<void> {
   ]);
   const pairs = [
     await pairOf('direct'),
-    await pairOf('mesh of 0.2', {}, 'legacy'),
+    await pairOf('mesh of 0.2', { rules: '0.2' }, 'legacy'),
     await pairOf('mesh', {}),
     await pairOf('a policy with 100 callers', { labels: { policy: '' } }),
     await pairOf('the policy on an HTTP port', {
@@ -158,7 +158,7 @@ async function bulk(): Promise<void> {
   const pairs = [
     await pairOf('direct'),
     await pairOf('sidecars without TLS', {}, 'plaintext'),
-    await pairOf('mesh of 0.2', {}, 'legacy'),
+    await pairOf('mesh of 0.2', { rules: '0.2' }, 'legacy'),
     await pairOf('mesh', {}),
   ];
   for (const streams of ['1', '8']) {
