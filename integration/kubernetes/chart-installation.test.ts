@@ -1,5 +1,5 @@
 // Follows docs/helm.md and docs/migrating-from-spire-charts.md with the real Helm, on a
-// kubeadm-like cluster with two nodes.
+// kubeadm-like cluster with two nodes. Files start in alphabetical order, and this one takes longest, so its name sorts early.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync } from 'node:fs';
