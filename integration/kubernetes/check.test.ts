@@ -7,6 +7,8 @@ import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import type { Finding } from '../../common/catalog/finding.ts';
 import { eventually } from '../harness/poll.ts';
+import { sigilPrograms } from '../harness/programs.ts';
+import { projectRoot } from '../harness/project.ts';
 import { reasonToSkip, startCluster, type Cluster } from './cluster/cluster.ts';
 import { bindRule } from './follow-fix.ts';
 import { writeKubeConfig } from './kubeconfig.ts';
@@ -37,8 +39,8 @@ suite('k8s check on a real API server', { skip: reasonToSkip(), timeout: 1_200_0
 
   function check(path = config): { code: number; findings: readonly Finding[] } {
     const words = ['k8s', 'check', '-config', path, '-output', 'json'];
-    const args = [file('../../server/main.ts'), ...words];
-    const { status, stdout } = spawnSync(process.execPath, args, { encoding: 'utf8' });
+    const [node = '', ...args] = [...sigilPrograms.server, ...words];
+    const { status, stdout } = spawnSync(node, args, { cwd: projectRoot, encoding: 'utf8' });
     return { code: status ?? -1, ...(JSON.parse(stdout) as { findings: Finding[] }) };
   }
 
