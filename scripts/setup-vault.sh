@@ -1,28 +1,23 @@
 #!/usr/bin/env bash
-# Builds a real Vault from its Go module into a per-user cache, for the tests of the Vault plugins.
-# integration/spire/vaultserver pins its version and checksums. Prints the path of the binary. The first build takes
-# several minutes of CPU and needs Go.
+# Prints the path of Vault, for the tests of the Vault plugins. Installs conda-forge's build into a per-user cache.
 set -euo pipefail
 
-source=$(cd "$(dirname "$0")/../integration/spire/vaultserver" && pwd)
+version=1.21.4
 cache="${XDG_CACHE_HOME:-${HOME:?HOME or XDG_CACHE_HOME must be set}/.cache}/sigil/vault"
-version=$(cat "$source"/main.go "$source"/go.mod "$source"/go.sum | sha256sum | cut -c 1-16)
-binary="$cache/$version/vaultserver"
+binary="$cache/$version/vault"
 
 if [ ! -x "$binary" ]; then
   bash "$(dirname "${BASH_SOURCE[0]}")/may-install.sh" Vault
-  command -v go >/dev/null || { echo "setup-vault: Go is needed to build Vault" >&2; exit 1; }
-  mkdir -p "$cache"
+  command -v micromamba >/dev/null || { echo "setup-vault: micromamba is needed to get Vault from conda-forge" >&2; exit 1; }
+  mkdir -p "$cache/$version"
   exec 9>"$cache/.lock"
   flock 9
   if [ ! -x "$binary" ]; then
-    echo "setup-vault: building Vault; this takes minutes" >&2
     staging=$(mktemp -d "$cache/.staging.XXXXXX")
     trap 'rm -rf "$staging"' EXIT
-    cd "$source"
-    GOFLAGS="-buildvcs=false -mod=readonly" GOGC=400 nice -n 10 go build -trimpath -gcflags=all=-dwarf=false -ldflags='-s -w' -o "$staging/vaultserver" . >&2
-    mkdir -p "$cache/$version"
-    mv "$staging/vaultserver" "$binary"
+    # Use a separate package cache, to avoid waiting for another micromamba.
+    CONDA_PKGS_DIRS="$staging/packages" micromamba create --quiet --yes --prefix "$staging/vault" --channel conda-forge "vault=$version" >&2
+    mv "$staging/vault/bin/vault" "$binary"
   fi
 fi
 echo "$binary"

@@ -38,6 +38,7 @@ jobs:
         with:
           go-version: '1.26'
           cache: false
+      - uses: mamba-org/setup-micromamba@v2
       - if: matrix.suite == 'unit'
         run: .ci/run unit
       # Setup installs packages, and several suites create network namespaces.

@@ -1,9 +1,10 @@
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { createKubePki } from '../../testkit/kubernetes/kube-pki.ts';
+import { freePort } from '../../testkit/network/free-port.ts';
+import { eventually } from '../harness/poll.ts';
 import { projectRoot, type Workspace } from '../harness/workspace.ts';
 
 const binary = execFileSync('bash', [join(projectRoot, 'scripts/setup-vault.sh')], {
@@ -31,21 +32,40 @@ export async function startVault(workspace: Workspace): Promise<Vault> {
     return workspace.path(name);
   };
   const caPath = put('vault-ca.pem', pki.caPem);
-  const files = [put('vault.pem', own.certPem), put('vault.key', own.keyPem)];
-  const child = spawn(binary, files, { stdio: ['pipe', 'pipe', 'inherit'] });
-  workspace.defer(() => void child.kill());
-  const [line] = await createInterface(child.stdout)
-    [Symbol.asyncIterator]()
-    .next()
-    .then(({ value }) => [String(value)]);
-  const { address, token } = JSON.parse(line ?? '') as { address: string; token: string };
+  const listener = {
+    address: `127.0.0.1:${await freePort()}`,
+    tls_cert_file: put('vault.pem', own.certPem),
+    tls_key_file: put('vault.key', own.keyPem),
+  };
+  const config = {
+    storage: { inmem: {} },
+    listener: { tcp: listener },
+    disable_mlock: true,
+    disable_clustering: true,
+  };
+  // Without the variable, a library in Vault may start a D-Bus daemon that outlives it.
+  const env = { DBUS_SESSION_BUS_ADDRESS: 'disabled:' };
+  workspace.start(
+    'vault',
+    [binary, 'server', '-config', put('vault.json', JSON.stringify(config))],
+    env,
+  );
+  const address = `https://${listener.address}`;
+  let token = '';
+  const call: Vault['call'] = (method, path, body) =>
+    callApi(`${address}/v1/${path}`, method, token, caPath, body);
+  await eventually('Vault listens', () => call('GET', 'sys/init'));
+  const created = await call('PUT', 'sys/init', { secret_shares: 1, secret_threshold: 1 });
+  token = String(created['root_token']);
+  await call('PUT', 'sys/unseal', { key: String(created['keys']) });
+  await eventually('Vault is active', () => call('GET', 'sys/mounts'));
   return {
     address,
     rootToken: token,
     caPath,
     clientCertPath: put('client.pem', client.certPem),
     clientKeyPath: put('client.key', client.keyPem),
-    call: (method, path, body) => callApi(`${address}/v1/${path}`, method, token, caPath, body),
+    call,
   };
 }
 
