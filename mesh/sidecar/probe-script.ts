@@ -101,7 +101,13 @@ export function probeScriptRoute(probe: HttpProbe, cluster: string): EnvoyMessag
       'envoy.filters.http.lua': typedConfig('envoy.extensions.filters.http.lua.v3.LuaPerRoute', {
         name: 'probe',
         filter_context: {
-          probe: { cluster, scheme, port, path, headers: Object.fromEntries(headers) },
+          probe: {
+            cluster,
+            scheme,
+            port,
+            path,
+            headers: Object.fromEntries<string | true>(headers),
+          },
         },
       }),
     },
