@@ -88,7 +88,7 @@ export const probeScript: EnvoyMessage = {
 /** Returns the fields that run the script on the route of a probe. */
 export function probeScriptRoute(probe: HttpProbe, cluster: string): EnvoyMessage {
   const { port, path, usesTls = false, isHook = false } = probe;
-  // True allows any value.
+  // The headers that may pass, each with its expected value, or with true if any value will do.
   const headers = [
     ...['user-agent', 'accept', 'accept-encoding'].map((name) => [name, true] as const),
     ...probe.ownHeaders

@@ -103,8 +103,8 @@ api() {
   curl -sf --cacert "$pki/ca.crt" -H "Authorization: Bearer $(cat "$pki/admin.token")" "https://$control_plane_ip:443$1"
 }
 
-# Starts the kubelet unless it runs. It exits if containerd is still loading its images, and tests restart it by killing
-# it. While the file `kubelet-stay-down` exists, it is not started.
+# Starts the kubelet, unless it is running or the file `kubelet-stay-down` exists. A kubelet exits if containerd is still
+# loading its images, and tests kill it to restart it.
 keep_kubelet_running() {
   if kill -0 "$(cat "$node/kubelet.inner-pid" 2>/dev/null)" 2>/dev/null || [ -e "$node/kubelet-stay-down" ]; then return 0; fi
   "$bin/kubelet" --config="$node/kubelet.yaml" --kubeconfig="$pki/kubelet-$node_name.conf" --hostname-override="$node_name" \
