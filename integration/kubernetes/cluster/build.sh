@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds a real Kubernetes from its Go modules, which works without an image registry. Prints the folder with
-# kube-apiserver, kubelet and the others (links to one 150 MB binary). Builds once per version: 8 to 17 minutes on two
+# kube-apiserver, kubelet and the others (most are links to one binary). Builds once per version: 8 to 17 minutes on two
 # cores, and 7 GB during the build.
 #
 #   build.sh [--version v1.37.2] [--like kubeadm] [--cached]
@@ -28,7 +28,7 @@ command -v go >/dev/null || fail 'Go is needed to build Kubernetes'
 
 # Increment `recipe` when the flags or main.go below change: the cache key must cover everything that affects the
 # result.
-recipe=1
+recipe=2
 components='apiserver kcm scheduler kubelet kubectl'
 [ -z "$like" ] || components+=' proxy'
 export GOGC=400 GOTOOLCHAIN=local GOWORK=off CGO_ENABLED=0 GOFLAGS='-buildvcs=false -modcacherw'
@@ -101,7 +101,6 @@ import (
 	_ "k8s.io/component-base/logs/json/register"
 	_ "k8s.io/component-base/metrics/prometheus/clientgo"
 	_ "k8s.io/component-base/metrics/prometheus/version"
-	kubectl "k8s.io/kubectl/pkg/cmd"
 	apiserver "k8s.io/kubernetes/cmd/kube-apiserver/app"
 	kcm "k8s.io/kubernetes/cmd/kube-controller-manager/app"
 	scheduler "k8s.io/kubernetes/cmd/kube-scheduler/app"
@@ -113,7 +112,6 @@ var commands = map[string]func() *cobra.Command{
 	"kube-controller-manager": kcm.NewControllerManagerCommand,
 	"kube-scheduler":          func() *cobra.Command { return scheduler.NewSchedulerCommand() },
 	"kubelet":                 func() *cobra.Command { return kubelet.NewKubeletCommand(context.Background()) },
-	"kubectl":                 kubectl.NewDefaultKubectlCommand,
 }
 
 func main() {
@@ -142,7 +140,10 @@ package=k8s.io/component-base/version
 stamp="-s -w -X $package.gitVersion=$version -X $package.gitMajor=1 -X $package.gitMinor=${minor%%.*}
   -X $package.gitTreeState=clean -X $package.gitCommit=0000000000000000000000000000000000000000
   -X $package.buildDate=1970-01-01T00:00:00Z"
-nice -n 10 go build -mod=mod -trimpath -gcflags=all=-dwarf=false -ldflags "${stamp//$'\n'/ }" -o "$result.tmp/kube-all" .
-for name in "${programs[@]}"; do ln -sf kube-all "$result.tmp/$name"; done
+build() { nice -n 10 go build -mod=mod -trimpath -gcflags=all=-dwarf=false -ldflags "${stamp//$'\n'/ }" -o "$result.tmp/$1" "$2"; }
+build kube-all .
+# The tests start kubectl thousands of times. In the common binary, each start would initialise all other components too.
+build kubectl k8s.io/kubernetes/cmd/kubectl
+for name in "${programs[@]}"; do [ "$name" = kubectl ] || ln -sf kube-all "$result.tmp/$name"; done
 cp go.mod go.sum main.go "$result.tmp/"
 finish
