@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually, when } from '../harness/poll.ts';
 import { hasPodsApi, reasonToSkip } from './cluster/cluster.ts';
 import { waitForAgentLog, assertNoFailedRequests, Deployment } from './deployment.ts';
@@ -142,16 +143,22 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 1_20
     assertNoFailedRequests(await load.stop());
   });
 
-  test('running and restarted containers keep their identities while the API server is unreachable for a minute', async () => {
+  test('running and restarted containers keep their identities while the API server is unreachable', async () => {
     const uid = await sigil.podOf('sigil-example', 'app=web', '.metadata.uid');
     const url = await sigil.webUrl();
+    const kubeletLog = () => readFileSync(join(sigil.cluster.folder, 'logs/kubelet.log'), 'utf8');
+    const logStart = kubeletLog().length;
     await sigil.signalApiServer('STOP');
-    const stoppedMs = performance.now();
     try {
       await sigil.killContainer(uid, 'envoy');
       assert.deepEqual(await sigil.ask(url), verifiedPeers);
       const load = await sigil.startLoad(url);
-      await sleep(60_000 - (performance.now() - stoppedMs));
+      // That takes five requests that time out. By then the kubelet's cached authorizations have expired.
+      await eventually(
+        'the kubelet gives up reporting its status',
+        () => when(kubeletLog().includes('Unable to update node status', logStart)),
+        { everyMs: 500 },
+      );
       assertNoFailedRequests(await load.stop());
     } finally {
       await sigil.signalApiServer('CONT');
