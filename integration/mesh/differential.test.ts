@@ -54,8 +54,12 @@ async function assertSameAsWithoutMesh(
   // Envoy drops close_notify if the socket's buffer is full at that moment; docs/mesh.md lists this difference.
   // A single script with that symptom is played again alone, and must then agree.
   const [lost, ...more] = seen.filter(missesEndOfLargeStream);
-  if (lost !== undefined && more.length === 0 && to !== pods.outside && from === pods.meshed)
+  if (lost !== undefined && more.length === 0 && to !== pods.outside && from === pods.meshed) {
+    console.log(
+      `close_notify was dropped, so this is played again: ${JSON.stringify(lost.script)}`,
+    );
     seen.splice(seen.indexOf(lost), 1, ...(await play([lost.script], from, to)));
+  }
   const wanted = expected.filter(({ script }) => isCompared(script));
   const differing = seen.flatMap((one, at) =>
     JSON.stringify(one) === JSON.stringify(wanted[at])
