@@ -7,6 +7,7 @@ import {
   readlinkSync,
   statSync,
   symlinkSync,
+  writeFileSync,
 } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -138,15 +139,31 @@ test('the installed programs attest by azure_msi and call AWS Secrets Manager, w
     assert.match(String(await eventually('AWS is called', () => targets[0])), /^secretsmanager\./);
   }));
 
-test('sigil/testing loads with only testcontainers added', async () => {
+test("sigil/testing loads with only testcontainers added, and its declarations check the manual's samples", async () => {
   const link = join(dirname(installed.root), 'testcontainers');
   symlinkSync(join(projectRoot, 'node_modules/testcontainers'), link);
   const script = "console.log(Object.keys(await import('sigil/testing')))";
-  const inProject = ['env', '-C', dirname(dirname(link)), process.execPath];
+  const project = dirname(dirname(link));
+  const inProject = ['env', '-C', project, process.execPath];
   assert.match(
     await runCliOrFail([...inProject, '--input-type=module', '-e', script]),
     /startComposeMesh/,
   );
+
+  const samples = ['local-development', 'compose'].map((page) => {
+    const text = readFileSync(join(installed.root, 'docs', `${page}.md`), 'utf8');
+    return /^import .* from 'sigil\/testing';\n[^]*?(?=^```)/m.exec(text)?.[0] ?? assert.fail(page);
+  });
+  // A missing declaration file would turn the bootstrap's type into `any`, and the error would be absent.
+  const mistake = `// @ts-expect-error
+    await sigil.startEnvoy({ alias: 'a', labels: {}, bootstrap: { node_id: 1 } });`;
+  const source = ["const policiesAsYaml = '';", ...samples, mistake].join('\n');
+  writeFileSync(join(project, 'samples.mts'), source);
+  await runCliOrFail([
+    ...[...inProject, join(projectRoot, 'node_modules/typescript/bin/tsc'), 'samples.mts'],
+    ...['--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--target', 'esnext'],
+    ...['--types', 'node', '--typeRoots', join(projectRoot, 'node_modules/@types')],
+  ]);
 });
 
 test('the commands of the README give a first identity from the installed package', () =>
