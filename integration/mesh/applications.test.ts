@@ -8,7 +8,7 @@ import { helmPath } from '../../scripts/chart/render.ts';
 import { eventually } from '../harness/poll.ts';
 import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
 import { Deployment } from '../kubernetes/deployment.ts';
-import { object } from './objects.ts';
+import { lenientProbe, object } from './objects.ts';
 
 const namespaces = ['outside', 'permissive', 'strict'];
 const psql = 'PGPASSWORD=pw psql -U app -d postgres -qAt';
@@ -361,6 +361,34 @@ suite(
         await mesh('explain -from strict/newcomer -to strict/web'),
         /serviceAccount: newcomer/,
       );
+    });
+
+    test('the kubelet judges the redirects of nginx and Prometheus alike with and without the mesh', async () => {
+      // nginx redirects to an absolute URL, and Prometheus from / to /graph.
+      const locations = `location /to-up { return 301 /up; } location /up { return 200; }
+        location /to-down { return 302 /down; } location /down { return 503; }`;
+      const container = (name: string, port: number, path: string, script: string) => ({
+        name,
+        image: 'localhost/apps:1',
+        workingDir: '/tmp',
+        command: ['bash', '-ec', script],
+        readinessProbe: { ...lenientProbe, httpGet: { port, path } },
+      });
+      const nginx = `echo 'daemon off; events {} http { server { listen 8080; ${locations} } }' >nginx.conf
+        exec nginx -c /tmp/nginx.conf`;
+      const containers = [
+        container('nginx', 8080, '/to-up', nginx),
+        container('prometheus', 9090, '/', 'touch prometheus.yml; exec prometheus'),
+        container('down', 8080, '/to-down', 'exec sleep inf'),
+      ];
+      const spec = { containers, serviceAccountName: 'newcomer', terminationGracePeriodSeconds: 1 };
+      await sigil.cluster.apply(...namespaces.map((at) => object('Pod', `${at}/judged`, spec)));
+      for (const at of namespaces) {
+        const events = () => sh(`kubectl -n ${at} get events`);
+        await converges(`${at}: a probe fails`, events, /Unhealthy +pod\/judged .*statuscode: 503/);
+        const ready = `kubectl -n ${at} get pod judged -o 'jsonpath={.status.containerStatuses[?(@.ready==true)].name}'`;
+        await converges(`${at}: the others pass`, () => sh(ready), 'nginx prometheus');
+      }
     });
 
     test('the API server refuses a malformed policy', async () => {
