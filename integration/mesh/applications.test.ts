@@ -364,8 +364,8 @@ suite(
     });
 
     test('the kubelet judges the redirects of nginx and Prometheus alike with and without the mesh', async () => {
-      // nginx redirects to an absolute URL, and Prometheus from / to /graph.
-      const locations = `location /to-up { return 301 /up; } location /up { return 200; }
+      // nginx redirects to an absolute URL, and Prometheus to the path without the last slash.
+      const locations = `access_log /dev/stdout; location /to-up { return 301 /up; } location /up { return 200; }
         location /to-down { return 302 /down; } location /down { return 503; }`;
       const container = (name: string, port: number, path: string, script: string) => ({
         name,
@@ -378,14 +378,15 @@ suite(
         exec nginx -c /tmp/nginx.conf`;
       const containers = [
         container('nginx', 8080, '/to-up', nginx),
-        container('prometheus', 9090, '/', 'touch prometheus.yml; exec prometheus'),
+        container('prometheus', 9090, '/-/ready/', 'touch prometheus.yml; exec prometheus'),
         container('down', 8080, '/to-down', 'exec sleep inf'),
       ];
       const spec = { containers, serviceAccountName: 'newcomer', terminationGracePeriodSeconds: 1 };
       await sigil.cluster.apply(...namespaces.map((at) => object('Pod', `${at}/judged`, spec)));
       for (const at of namespaces) {
-        const events = () => sh(`kubectl -n ${at} get events`);
-        await converges(`${at}: a probe fails`, events, /Unhealthy +pod\/judged .*statuscode: 503/);
+        // A later probe shows that the first has been judged. Events would not do: the kubelet drops some in a burst.
+        const log = () => sh(`kubectl -n ${at} logs judged -c nginx`);
+        await converges(`${at}: three probes fail`, log, /(GET \/down [^\n]* 503 .*){3}/s);
         const ready = `kubectl -n ${at} get pod judged -o 'jsonpath={.status.containerStatuses[?(@.ready==true)].name}'`;
         await converges(`${at}: the others pass`, () => sh(ready), 'nginx prometheus');
       }
