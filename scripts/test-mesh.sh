@@ -3,8 +3,9 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-status=0
-for file in integration/mesh/{authorization-cases,cni,destinations,differential,http,machines,policy,probes,sidecar,two-servers}.test.ts; do
-  bash scripts/mesh-lab.sh bash scripts/test.sh "$file" || status=1
-done
-exit "$status"
+# Installs what is missing, so that two files do not try it at once.
+bash scripts/mesh-lab.sh true
+
+# A file needs less than one core, so two run at a time. Each prints its output at its end, in one piece.
+printf '%s\n' integration/mesh/{machines,destinations,sidecar,differential,http,policy,cni,authorization-cases,probes,two-servers}.test.ts |
+  xargs -P 2 -n 1 bash -c 'output=$(bash scripts/mesh-lab.sh bash scripts/test.sh "$0" 2>&1); status=$?; printf "%s\n" "$output"; exit $((status != 0))'
