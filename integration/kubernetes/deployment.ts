@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { eventually, hangDeadlineMs } from '../harness/poll.ts';
 import { startCluster, type Cluster, type Image, type Node } from './cluster/cluster.ts';
+import { imagesOfManifests } from './images-of-manifests.ts';
 
 const run = promisify(execFile);
 const file = (name: string) => new URL(name, import.meta.url).pathname;
@@ -288,34 +289,6 @@ export class Deployment {
       },
     });
   }
-}
-
-/** Maps each image in the manifests, as containerd names it, to the test image that replaces it. */
-function imagesOfManifests(): Readonly<Record<string, string>> {
-  const read = (path: string) => readFileSync(file(`../../manifests/${path}`), 'utf8');
-  const version = /newTag: (.+)/.exec(read('base/kustomization.yaml'))?.[1] ?? '';
-  const envoy = /newTag: .+(@sha256:.+)/.exec(read('example/kustomization.yaml'))?.[1] ?? '';
-  const kubectl =
-    /kubectl,?\s+newTag: ([^\s,]+)/.exec(read('overlays/hardened/kustomization.yaml'))?.[1] ?? '';
-  const sigil = [
-    `sigil.invalid/sigil-server:${version}`,
-    `sigil.invalid/sigil-agent:${version}`,
-    'docker.io/library/sigil-server:dev',
-    'docker.io/library/sigil-agent:dev',
-    'docker.io/library/node:24-bookworm-slim',
-  ];
-  return {
-    ...Object.fromEntries(
-      sigil.map((name) => [
-        name,
-        name.includes('sigil-server')
-          ? 'localhost/sigil-server:test'
-          : 'localhost/sigil-agent:test',
-      ]),
-    ),
-    [`registry.k8s.io/kubectl:${kubectl}`]: 'localhost/kubectl:test',
-    [`docker.io/envoyproxy/envoy${envoy}`]: 'localhost/envoy:test',
-  };
 }
 
 /** Starts a program of this folder on a node; it ends with the node. */
