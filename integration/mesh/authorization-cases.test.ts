@@ -9,7 +9,8 @@ import { meshNamespace, meshPolicy, meshWorld } from '../../testkit/mesh/mesh-wo
 import { idOf, podRowOf } from '../../testkit/mesh/mesh.ts';
 import { objectOf } from '../../testkit/server/registrar.ts';
 import { eventually } from '../harness/poll.ts';
-import { connect, Lab, type LabPod } from './lab.ts';
+import { connect, type LabPod } from './lab-network.ts';
+import { Lab } from './lab.ts';
 
 const callers = ['shop/web', 'shop/report', 'billing/web', 'outside'];
 const called = ['shop/orders', 'shop/stock', 'billing/orders'];

@@ -8,7 +8,8 @@ import { markedKey, podKey, scopeKey } from '../../mesh/destinations/table.ts';
 import { lingerMs, maxSurplusClusters, minGenerationMs } from '../../mesh/xds/outbound-session.ts';
 import { idOf, podRowOf, rowOf } from '../../testkit/mesh/mesh.ts';
 import { eventually, when } from '../harness/poll.ts';
-import { connect, Lab, type LabPod, type LabSidecar } from './lab.ts';
+import { connect, type LabPod } from './lab-network.ts';
+import { Lab, type LabSidecar } from './lab.ts';
 
 const lab = new Lab();
 let skippedMs = 0;

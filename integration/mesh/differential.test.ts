@@ -4,7 +4,8 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { markedKey } from '../../mesh/destinations/table.ts';
 import { podRowOf, rowOf } from '../../testkit/mesh/mesh.ts';
-import { Lab, type LabPod } from './lab.ts';
+import type { LabPod } from './lab-network.ts';
+import { Lab } from './lab.ts';
 import {
   clientResetsAfterData,
   missesEndOfLargeStream,

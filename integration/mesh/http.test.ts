@@ -8,7 +8,8 @@ import { ruleAllows, type ResolvedRule } from '../../mesh/policy/decision.ts';
 import { idOf, podRowOf } from '../../testkit/mesh/mesh.ts';
 import { seededRandom } from '../../testkit/random.ts';
 import { eventually, when } from '../harness/poll.ts';
-import { connect, Lab, type LabPod, type LabSidecar } from './lab.ts';
+import { connect, type LabPod } from './lab-network.ts';
+import { Lab, type LabSidecar } from './lab.ts';
 
 const lab = new Lab();
 let web: LabPod, other: LabPod, unmeshed: LabPod, orders: LabPod;

@@ -1,16 +1,9 @@
 import assert from 'node:assert/strict';
-import {
-  execFileSync,
-  spawn,
-  spawnSync,
-  type ChildProcess,
-  type ChildProcessWithoutNullStreams,
-} from 'node:child_process';
+import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { networkInterfaces, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { systemClock as clock, type Clock } from '../../common/clock/clock.ts';
 import type { Labels } from '../../common/kube/kube-object.ts';
 import type { ConnectionTotal } from '../../mesh/connections/connection-total.ts';
@@ -27,6 +20,7 @@ import { anIdentity, aView } from '../../testkit/envoy/envoy-views.ts';
 import { idOf, injected } from '../../testkit/mesh/mesh.ts';
 import { createTestCa } from '../../testkit/pki/test-ca.ts';
 import { eventually, PermanentFailure, when } from '../harness/poll.ts';
+import { attachPod, setUpNode, type LabPod } from './lab-network.ts';
 
 const pathOf = (relative: string) => new URL(relative, import.meta.url).pathname;
 const redirectScripts = {
@@ -37,18 +31,6 @@ const redirectScripts = {
 const legacyContainers = JSON.parse(
   readFileSync(pathOf('release-0.2/init-containers.json'), 'utf8'),
 ) as Record<string, Container[]>;
-
-export interface LabPod {
-  readonly address: string;
-  readonly address6: string;
-  /** The ClusterIPs that route to it. */
-  readonly service: string;
-  readonly service6: string;
-  readonly netns: string;
-  spawn(...command: readonly string[]): ChildProcessWithoutNullStreams;
-  /** Runs a shell script in the pod's network namespace, and returns its output. */
-  shell(script: string): string;
-}
 
 interface SidecarOptions {
   readonly namespace?: string;
@@ -93,16 +75,9 @@ export class Lab {
   #pods = 1;
 
   constructor() {
-    assert.deepEqual(networkInterfaces(), {}, 'run this under scripts/mesh-lab.sh');
+    setUpNode();
     chmodSync(this.#folder, 0o755);
     copyFileSync(envoyBinary(), join(this.#folder, 'envoy'));
-    // Pods are routed through the node. As with kube-proxy, only a pod that reaches itself is masqueraded.
-    shell(`ip link set lo up; ip address add 10.211.0.1/32 dev lo; ip address add fd00:211::1/128 dev lo
-      cd /proc/sys/net; echo 1 >ipv4/ip_forward; echo 1 >ipv6/conf/all/forwarding; echo 0 >ipv6/conf/default/accept_dad
-      nft 'table inet proxy {
-        chain pre { type nat hook prerouting priority -100; }
-        chain post { type nat hook postrouting priority 100; }
-      }'`);
   }
 
   /** `meshClock` times the lifetimes of served resources. */
@@ -147,29 +122,7 @@ export class Lab {
       ...(runs === 'nothing' ? ['sh', '-c', 'echo; exec cat'] : application),
     );
     await once(first.stdout, 'data');
-    const [address, address6] = [`10.211.0.${number}`, `fd00:211::${number}`];
-    const [service, service6] = [`10.211.1.${number}`, `fd01:211::${number}`];
-    const netns = `/proc/${String(first.pid)}/ns/net`;
-    const pod: LabPod = {
-      ...{ address, address6, service, service6, netns },
-      spawn: (...command) => this.#spawn('nsenter', `--net=${netns}`, ...command),
-      shell: (script) =>
-        execFileSync('nsenter', [`--net=${netns}`, 'sh', '-ec', script], { encoding: 'utf8' }),
-    };
-    const [link, nodeMac, podMac] = [`pod${number}`, '02:00:00:00:00:01', '02:00:00:00:00:02'];
-    shell(`ip link add ${link} address ${nodeMac} up type veth peer name eth0 address ${podMac} netns ${String(first.pid)}
-      for address in ${address} ${address6}; do
-        ip route add $address dev ${link}; ip neighbour add $address lladdr ${podMac} dev ${link}
-      done
-      nft 'add rule inet proxy pre ip daddr ${service} dnat ip to ${address}
-        add rule inet proxy pre ip6 daddr ${service6} dnat ip6 to ${address6}
-        add rule inet proxy post ip saddr ${address} ip daddr ${address} snat ip to 10.211.0.1
-        add rule inet proxy post ip6 saddr ${address6} ip6 daddr ${address6} snat ip6 to fd00:211::1'`);
-    pod.shell(`ip link set lo up; ip link set eth0 up; ip address add ${address}/32 dev eth0; ip address add ${address6}/128 dev eth0 nodad
-      for node in 10.211.0.1 fd00:211::1; do
-        ip route add $node dev eth0; ip neighbour add $node lladdr ${nodeMac} dev eth0; ip route add default via $node
-      done`);
-    return pod;
+    return attachPod(number, Number(first.pid), (...command) => this.#spawn(...command));
   }
 
   /** Starts the pod's sidecar. The account `legacy` gets the sidecar of release 0.2. */
@@ -285,22 +238,4 @@ export class Lab {
     this.#children.push(child);
     return child;
   }
-}
-
-/**
- * Opens a connection. The returned function writes a line and resolves with the next line received,
- * or with undefined once the connection is closed.
- */
-export function connect(from: LabPod, address: string, port: number) {
-  const { stdin, stdout } = from.spawn('busybox', 'nc', address, String(port));
-  stdin.on('error', () => undefined);
-  const lines = createInterface({ input: stdout })[Symbol.asyncIterator]();
-  return async (line?: string) => {
-    if (line !== undefined) stdin.write(`${line}\n`);
-    return (await lines.next()).value;
-  };
-}
-
-export function shell(script: string): void {
-  execFileSync('sh', ['-ec', script]);
 }

@@ -20,7 +20,8 @@ import { createTestCa } from '../../testkit/pki/test-ca.ts';
 import { eventually, when } from '../harness/poll.ts';
 import { startServer, type RunningServer } from '../harness/server.ts';
 import { Workspace } from '../harness/workspace.ts';
-import { connect, Lab } from './lab.ts';
+import { connect } from './lab-network.ts';
+import { Lab } from './lab.ts';
 import { replaceCa } from './replace-ca.ts';
 import { machineWorkload, VirtualMachine } from './virtual-machine.ts';
 

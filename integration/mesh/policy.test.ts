@@ -6,7 +6,8 @@ import { markedKey, policyKey, Table } from '../../mesh/destinations/table.ts';
 import type { ResolvedRule } from '../../mesh/policy/decision.ts';
 import { idOf, podRowOf } from '../../testkit/mesh/mesh.ts';
 import { eventually, when } from '../harness/poll.ts';
-import { connect, Lab, type LabPod, type LabSidecar } from './lab.ts';
+import { connect, type LabPod } from './lab-network.ts';
+import { Lab, type LabSidecar } from './lab.ts';
 
 const lab = new Lab();
 let web: LabPod, webhook: LabPod, unmeshed: LabPod, orders: LabPod;

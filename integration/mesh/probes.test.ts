@@ -255,6 +255,15 @@ test('an HTTP/2 server sees the scheme https in a probe and in its redirect', as
   assert.equal((await fetch(url())).status, 418);
 });
 
+test("a redirect's target may answer with 31 MiB, and fails the probe with 33 MiB", async () => {
+  const server = `const sizes = [31, 33];
+    http.createServer(({ url }, answer) =>
+      url === '/' ? answer.writeHead(302, { location: '/page' }).end() : answer.end(Buffer.alloc(sizes.shift() * 2 ** 20))).listen(8443)`;
+  const { url } = await probeOf({}, process.execPath, '-e', server);
+  assert.equal((await fetch(url())).status, 200);
+  assert.equal((await fetch(url())).status, 503);
+});
+
 test('an HTTP hook fails only if the application does not answer, or redirects forever', async () => {
   const pod = await lab.addPod();
   const routes = JSON.stringify({ '/down': [503], '/loop': [302, '/loop'] });

@@ -5,7 +5,8 @@ import { after, before, test } from 'node:test';
 import { markedKey, Table, type Row } from '../../mesh/destinations/table.ts';
 import { idOf, rowOf } from '../../testkit/mesh/mesh.ts';
 import { eventually, when } from '../harness/poll.ts';
-import { connect, Lab, shell, type LabPod, type LabSidecar } from './lab.ts';
+import { connect, shell, type LabPod } from './lab-network.ts';
+import { Lab, type LabSidecar } from './lab.ts';
 
 const lab = new Lab();
 let web: LabPod, unmeshed: LabPod, permissivePod: LabPod, strict: LabPod;

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { createInterface } from 'node:readline';
 import { seededRandom } from '../../testkit/random.ts';
-import type { LabPod } from './lab.ts';
+import type { LabPod } from './lab-network.ts';
 
 type Side = 'client' | 'server';
 type Step = readonly ['send' | 'receive', number] | readonly ['drain' | 'shutdown' | 'reset'];

@@ -6,7 +6,8 @@ import { after, before, test } from 'node:test';
 import { startServer } from '../harness/server.ts';
 import { Workspace } from '../harness/workspace.ts';
 import { createUpstream, writeFiles } from '../spire/disk-upstream.ts';
-import { Lab, type LabPod } from './lab.ts';
+import type { LabPod } from './lab-network.ts';
+import { Lab } from './lab.ts';
 import { machineWorkload, VirtualMachine } from './virtual-machine.ts';
 
 const lab = new Lab();
