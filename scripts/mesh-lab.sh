@@ -10,6 +10,7 @@ for pair in nft:nftables ip:iproute2 jq:jq busybox:busybox-static curl:curl syst
   command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}")
 done
 if [ ${#missing[@]} != 0 ]; then
+  bash "$here/may-install.sh" "${missing[*]}"
   bash "$here/apt-get.sh" update >&2
   bash "$here/apt-get.sh" install -y --no-install-recommends "${missing[@]}" >&2
 fi

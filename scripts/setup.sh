@@ -19,6 +19,8 @@ peer kubernetes 'two versions of Kubernetes, CoreDNS and the CSI driver (conda-f
 peer spire 'SPIRE (Go)' "bash scripts/setup-spire.sh ${SIGIL_SPIRE:-v1.15.3}"
 peer clients 'gRPC and SPIFFE clients (Go, Maven, pip, Cargo)' \
   'bash integration/clients/build.sh all; node integration/clients/python/python-grpcio.ts'
+peer apps 'an image with Redis, PostgreSQL, nginx, etcd and NATS (Debian) and Prometheus (conda-forge); mmdebstrap (apt)' \
+  ". $cluster/common.sh; bash $cluster/images.sh '' \"\$cache/images\" apps"
 peer cert-manager 'cert-manager (Go)' 'bash scripts/setup-cert-manager.sh'
 peer goclients 'go-spiffe and the HCL parser (Go)' 'bash scripts/setup-goclients.sh'
 peer test-plugin 'an external plugin (Go)' 'bash scripts/setup-test-plugin.sh'
@@ -48,7 +50,7 @@ peers_of() {
     compose) echo docker envoy ;;
     spire) echo spire vault goclients test-plugin spiffe-helper pebble attestor-tools postgres envoy ;;
     mesh) echo mesh-tools envoy ;;
-    mesh:cluster) echo docker kubernetes envoy helm mesh-tools ;;
+    mesh:cluster) echo docker kubernetes envoy helm mesh-tools apps ;;
     console) echo docker kubernetes envoy helm chromium ;;
     kubernetes) echo docker kubernetes envoy helm spire cert-manager ;;
     *)

@@ -31,6 +31,16 @@ test('setup runs every setup script', () => {
   );
 });
 
+test('every script that installs packages first checks that no suite is running', () => {
+  const installs = /apt-get\.sh.* install|pip.*install|micromamba create/;
+  const root = join(cwd, '..');
+  const unguarded = globSync('{scripts,integration}/**/*.sh', { cwd: root }).filter((name) => {
+    const text = readFileSync(join(root, name), 'utf8');
+    return installs.test(text) && !/may-install\.sh|images\/debian\.sh/.test(text);
+  });
+  assert.deepEqual(unguarded, []);
+});
+
 test('a suite that lacks a peer fails with the command that installs it', () => {
   const env = { XDG_CACHE_HOME: temporaryFolder(), npm_lifecycle_event: 'test:mesh:cluster' };
   const { status, stderr } = bash('setup-helm.sh', env);

@@ -4,6 +4,7 @@
 # packages. Arguments are passed to mmdebstrap.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+bash "$root/scripts/may-install.sh" "An image of Debian's programs"
 if ! command -v mmdebstrap >/dev/null; then
   bash "$root/scripts/apt-get.sh" update -qq >&2
   DEBIAN_FRONTEND=noninteractive bash "$root/scripts/apt-get.sh" install -y -qq --no-install-recommends mmdebstrap >&2

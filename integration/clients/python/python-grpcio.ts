@@ -12,6 +12,7 @@ export function findPythonWithGrpcio(): { readonly python: string } | { readonly
   const python = join(folder, 'bin/python');
   try {
     if (existsSync(python) && hasGrpcio(python)) return { python };
+    run('bash', [join(import.meta.dirname, '../../../scripts/may-install.sh'), 'grpcio']);
     mkdirSync(cache, { recursive: true });
     run('python3', ['-m', 'venv', '--clear', folder]);
     run(python, ['-m', 'pip', 'install', '--quiet', `grpcio==${version}`]);
