@@ -1,7 +1,6 @@
 /**
- * Runs on a node. Requests a URL 50 times a second, each time on a new connection.
- * Stops once stdin has closed and at least 100
- * requests were sent, then prints the results as JSON.
+ * Runs on a node. Requests a URL at a constant rate, 50 times a second by default, each time on a new connection.
+ * Stops once stdin has closed and at least 100 requests were sent, then prints the results as JSON.
  *
  * usage: load.ts URL [REQUESTS_A_SECOND]
  */
@@ -11,9 +10,8 @@ const url = String(process.argv[2]);
 const inFlight = new Set<Promise<void>>();
 const failures: string[] = [];
 const minRequests = 100;
-/** Without a limit, requests would queue on a starved machine until all of them time out. */
-const maxInFlight = 16;
 let requests = 0;
+let slowestMs = 0;
 
 setTimeout(next, 0);
 function next(): void {
@@ -22,7 +20,6 @@ function next(): void {
     return;
   }
   setTimeout(next, 1000 / Number(process.argv[3] ?? 50));
-  if (inFlight.size >= maxInFlight) return;
   const asked = ask();
   inFlight.add(asked);
   void asked.finally(() => inFlight.delete(asked));
@@ -32,13 +29,13 @@ process.stdin.resume();
 
 async function ask(): Promise<void> {
   requests++;
-  const at = new Date().toISOString();
+  const at = new Date();
   await new Promise<void>((resolve) => {
     const fail = (reason: string) => {
-      failures.push(`${at} ${reason}`);
+      failures.push(`${at.toISOString()} ${reason}`);
       resolve();
     };
-    const asked = get(url, { agent: false, timeout: 30_000 }, (response) => {
+    const asked = get(url, { agent: false, timeout: 10_000 }, (response) => {
       let body = '';
       response.on('data', (part: Buffer) => (body += part.toString()));
       response.on('end', () => {
@@ -49,11 +46,12 @@ async function ask(): Promise<void> {
     asked.on('timeout', () => asked.destroy(new Error('timeout')));
     asked.on('error', (error) => fail(error.message));
   });
+  slowestMs = Math.max(slowestMs, Date.now() - at.getTime());
 }
 
 async function report(): Promise<void> {
   await Promise.all(inFlight);
-  const summary = { requests, failed: failures.length, failures: failures.slice(0, 5) };
+  const summary = { requests, slowestMs, failed: failures.length, failures: failures.slice(0, 5) };
   process.stdout.write(`${JSON.stringify(summary)}\n`);
   process.exit();
 }

@@ -1,27 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-interface WebReport {
-  readonly requests: number;
-  readonly failures: readonly string[];
-}
-
 /** Traffic continues until more than this many requests were sent, however short the disturbance was. */
 const minRequests = 100;
-/** Without a limit, requests would queue on a starved machine until all of them time out. */
-const maxInFlight = 16;
 
 /** Fetches a URL, and returns the status and the whole body. */
 export async function fetchPage(url: string): Promise<{ status: number; body: string }> {
   const response = await fetch(url, {
-    signal: AbortSignal.timeout(30_000),
+    signal: AbortSignal.timeout(10_000),
   });
   return { status: response.status, body: (await response.text()).trim() };
 }
 
-/**
- * Requests a URL at a constant rate until `stop`. It waits for a response only while `maxInFlight` requests are
- * unanswered.
- */
+/** Requests a URL at a constant rate until `stop`, whether or not earlier requests were answered. */
 export class WebTraffic {
   readonly #url: string;
   readonly #ending = new AbortController();
@@ -39,11 +29,12 @@ export class WebTraffic {
     return this.#requests;
   }
 
-  async stop(): Promise<WebReport> {
+  /** Returns the failures. */
+  async stop(): Promise<readonly string[]> {
     this.#ending.abort();
     await this.#running;
     await Promise.all(this.#inFlight);
-    return { requests: this.#requests, failures: this.#failures };
+    return this.#failures;
   }
 
   async #run(intervalMs: number): Promise<void> {
@@ -52,7 +43,6 @@ export class WebTraffic {
       this.#inFlight.add(one);
       void one.finally(() => this.#inFlight.delete(one));
       await sleep(intervalMs);
-      if (this.#inFlight.size >= maxInFlight) await Promise.race(this.#inFlight);
     }
   }
 

@@ -48,8 +48,6 @@ for (const lost of ['server', 'server-2']) {
     await eventually('the mesh answers', async () =>
       when((await fetchPage(frontend)).status === 200),
     );
-    const { requests, failures } = await traffic.stop();
-    assert.deepEqual(failures, []);
-    assert.ok(requests > 50, `${requests} requests`);
+    assert.deepEqual(await traffic.stop(), []);
   });
 }
