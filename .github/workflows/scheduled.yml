@@ -16,7 +16,7 @@ jobs:
         command:
           - npm run simulate -- --from "${GITHUB_RUN_NUMBER}00" --to "${GITHUB_RUN_NUMBER}99"
           - npm run simulate -- --cluster --from "${GITHUB_RUN_NUMBER}00" --to "${GITHUB_RUN_NUMBER}99"
-          - npm run test:fuzz
+          - SIGIL_SEED="$GITHUB_RUN_NUMBER" npm run test:fuzz
           - npm run bench:soak -- --minutes 20
     steps:
       - uses: actions/checkout@v4
