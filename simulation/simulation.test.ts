@@ -13,6 +13,15 @@ for (const seed of [1, 2, 77]) {
     assertNoViolation(`--seed ${seed}`));
 }
 
+for (const [relapse, seed, violation] of [
+  ['oneSelectorIsEnough', 1, /VIOLATION: .*(not its name|unasked)/],
+  ['deletedEntryStays', 2, /VIOLATION: .*(without an entry|is not denied)/],
+] as const) {
+  test(`the month with seed ${seed} finds the relapse ${relapse} among all disturbances`, async () => {
+    assert.match((await runAlone(`--seed ${seed} --relapse ${relapse}`)).output, violation);
+  });
+}
+
 for (const seed of [1, 2]) {
   test(`pods get their identities and sidecars their destinations in a simulated day of a cluster with seed ${seed}`, () =>
     assertNoViolation(`--cluster --seed ${seed} --no-leaks`));
@@ -45,14 +54,18 @@ test('the leak check finds a leak of ten objects per token', async () => {
   assert.match(violation ?? '', /^memory grows/);
 });
 
-/** Uses a process of its own, because node:test tracks every promise, which makes a run take up to twice as long. */
 async function assertNoViolation(flags: string): Promise<void> {
-  const { error, output } = await new Promise<{ error: unknown; output: string }>((resolve) => {
+  const { error, output } = await runAlone(flags);
+  const hint = `${output}npm run simulate -- ${flags} --log`;
+  assert.ok(error === null && output.includes(' 0 violations'), hint);
+}
+
+/** Uses a process of its own, because node:test tracks every promise, which makes a run take up to twice as long. */
+function runAlone(flags: string): Promise<{ error: unknown; output: string }> {
+  return new Promise((resolve) => {
     const args = [join(import.meta.dirname, 'simulate.ts'), ...flags.split(' ')];
     execFile(process.execPath, args, (error, stdout, stderr) =>
       resolve({ error, output: stdout + stderr }),
     );
   });
-  const hint = `${output}npm run simulate -- ${flags} --log`;
-  assert.ok(error === null && output.includes(' 0 violations'), hint);
 }
