@@ -38,8 +38,9 @@ export const lastRelease: Release = {
 /** Every release. Add each new one. */
 export const releases: readonly Release[] = [previous, lastRelease];
 
-/** Returns why the previous release is unavailable, or undefined if it is available. */
+/** Returns why the previous release is unavailable, or undefined. In CI a missing release is a failure, not a reason to skip. */
 export function whyNoPrevious(commit = previous.commit): string | undefined {
+  if (process.env['CI']) return undefined;
   try {
     git('cat-file', '-e', `${commit}^{commit}`);
     return undefined;
