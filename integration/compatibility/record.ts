@@ -6,6 +6,7 @@
  * FOLDER keeps the sources and the captured inputs for the next run.
  */
 import { globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { temporaryFolder } from '../../testkit/temporary-folder.ts';
 import { prepareSources, releases } from '../spire/previous-release.ts';
@@ -18,6 +19,9 @@ import type { Subject } from './subject.ts';
 
 const maxInputChars = 12_000;
 const tenYearsMs = 3650 * 86_400_000;
+
+if (Object.keys(networkInterfaces()).some((name) => name !== 'lo'))
+  throw new Error('cloud libraries look for credentials: run this under scripts/loopback-only.sh');
 
 const [workFolder = temporaryFolder()] = process.argv.slice(2);
 /** The inputs and plugin results so far. What an earlier release has is not recorded again. */
