@@ -12,7 +12,7 @@ export const quickFiles = [
   'simulation/short-run.test.ts',
 ];
 
-/** In-process files that need about 5 s of CPU or more. */
+/** In-process files that need about 5 s of CPU or more, or IPv6, which not every machine has. */
 export const slowFiles = [
   'common/catalog/external/external-plugin.test.ts',
   'common/config/fuzz.test.ts',
@@ -24,6 +24,7 @@ export const slowFiles = [
   'server/api/enrollment/enrollment.test.ts',
   'server/backup/backup.test.ts',
   'server/field-cases.test.ts',
+  'server/ipv6.test.ts',
   'server/registrar/faults.test.ts',
 ];
 
