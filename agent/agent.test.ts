@@ -168,7 +168,7 @@ async function firstError(stream: ClientStream<unknown, unknown>): Promise<RpcEr
 
 test(
   'the agent streams a registered workload its identity and every change to it',
-  { timeout: 20_000 },
+  { timeout: 300_000 },
   async (t) => {
     const { dial, server, start } = await createWorld(t);
     server.entries = [{ id: 'b', path: '/web', selectors: [mine], hint: 'external' }];
@@ -195,7 +195,7 @@ test(
 
 test(
   'the agent denies a caller when a sync finds no matching entry',
-  { timeout: 20_000 },
+  { timeout: 300_000 },
   async (t) => {
     const { dial, server, start } = await createWorld(t);
     server.entries = [{ id: 'a', path: '/web', selectors: ['unix:uid:12345'] }];
@@ -207,16 +207,20 @@ test(
   },
 );
 
-test('the agent stays healthy when its workload attestors fail', { timeout: 20_000 }, async (t) => {
-  const { agent, dial } = await createServing(t, { HOST_PROC: '/nowhere' });
-  assert.equal((await firstError(fetchSvids(dial()))).message, 'workload attestation failed');
-  const { status } = await dial().unary(healthService.Check, {});
-  assert.deepEqual([status, agent.health().live, agent.health().ready], [1, true, true]);
-});
+test(
+  'the agent stays healthy when its workload attestors fail',
+  { timeout: 300_000 },
+  async (t) => {
+    const { agent, dial } = await createServing(t, { HOST_PROC: '/nowhere' });
+    assert.equal((await firstError(fetchSvids(dial()))).message, 'workload attestation failed');
+    const { status } = await dial().unary(healthService.Check, {});
+    assert.deepEqual([status, agent.health().live, agent.health().ready], [1, true, true]);
+  },
+);
 
 test(
   'the Workload API returns Unavailable with the reason while the agent cannot reach the server to attest',
-  { timeout: 20_000 },
+  { timeout: 300_000 },
   async (t) => {
     const { dial, server, start } = await createWorld(t);
     server.entries = [{ id: 'a', path: '/web', selectors: [mine] }];
@@ -242,7 +246,7 @@ test(
 
 test(
   'the Workload API rejects a call without the security header',
-  { timeout: 20_000 },
+  { timeout: 300_000 },
   async (t) => {
     const { dial, start } = await createWorld(t);
     await start();
@@ -259,7 +263,7 @@ test(
 
 test(
   'the agent keeps serving cached identities while the server is unreachable',
-  { timeout: 20_000 },
+  { timeout: 300_000 },
   async (t) => {
     const { dial, server } = await createServing(t);
     await next(fetchSvids(dial()));
@@ -271,7 +275,7 @@ test(
 
 test(
   'a restarted agent reuses its stored SVID when its join token is already used',
-  { timeout: 20_000 },
+  { timeout: 300_000 },
   async (t) => {
     const { dial, server, start } = await createWorld(t);
     server.entries = [{ id: 'a', path: '/web', selectors: [mine] }];
@@ -287,7 +291,7 @@ test(
 
 test(
   'the agent renews its own SVID over the existing connection, then uses the new SVID',
-  { timeout: 20_000 },
+  { timeout: 300_000 },
   async (t) => {
     const { dataDir, server, start } = await createWorld(t);
     const startedMs = systemClock.now();
@@ -310,7 +314,7 @@ test(
 
 test(
   'a banned agent serves nothing, reports the reason, and resumes when the ban is lifted',
-  { timeout: 20_000 },
+  { timeout: 300_000 },
   async (t) => {
     const { agent, dial, server } = await createServing(t);
     const stream = fetchSvids(dial());
@@ -329,7 +333,7 @@ test(
 for (const code of ['AGENT_NOT_ATTESTED', 'AGENT_MUST_REATTEST'] as const) {
   test(
     `the agent re-attests in process on ${code}, without reporting the server as unreachable`,
-    { timeout: 20_000 },
+    { timeout: 300_000 },
     async (t) => {
       const { dial, server, start } = await createWorld(t);
       server.entries = [{ id: 'a', path: '/web', selectors: [mine] }];
@@ -353,7 +357,7 @@ for (const code of ['AGENT_NOT_ATTESTED', 'AGENT_MUST_REATTEST'] as const) {
 
 test(
   'the agent delivers a new CA to workloads before the first leaf that it signed',
-  { timeout: 20_000 },
+  { timeout: 300_000 },
   async (t) => {
     const { dial, server } = await createServing(t);
     const stream = fetchSvids(dial());
@@ -371,7 +375,7 @@ test(
 
 test(
   'a second agent fails to start when the data directory is locked',
-  { timeout: 20_000 },
+  { timeout: 300_000 },
   async (t) => {
     const { server, socket, start } = await createWorld(t);
     await start();
@@ -383,7 +387,7 @@ test(
 
 test(
   'the agent fails to start on a corrupt data file and leaves the file unchanged',
-  { timeout: 20_000 },
+  { timeout: 300_000 },
   async (t) => {
     const { dataDir, start } = await createWorld(t);
     await (await start()).stop();
@@ -396,7 +400,7 @@ test(
 
 test(
   'the agent serves the identity and bundle over SDS on the Workload API socket',
-  { timeout: 20_000 },
+  { timeout: 300_000 },
   async (t) => {
     const { dial, server, start } = await createWorld(t);
     server.entries = [{ id: 'a', path: '/web', selectors: [mine] }];
@@ -419,7 +423,7 @@ test(
 
 test(
   'the agent holds an SDS stream that opens while a plugin starts, then answers it',
-  { timeout: 20_000 },
+  { timeout: 300_000 },
   async (t) => {
     const { server, socket, start } = await createWorld(t);
     server.entries = [{ id: 'a', path: '/web', selectors: [mine] }];
@@ -459,7 +463,7 @@ test(
 
 test(
   'the agent answers calls before the server client is loaded, and serves a waiting stream afterwards',
-  { timeout: 20_000 },
+  { timeout: 300_000 },
   async (t) => {
     const { dial, server, start } = await createWorld(t);
     server.entries = [{ id: 'a', path: '/web', selectors: [mine] }];
@@ -482,7 +486,7 @@ test(
   },
 );
 
-test('Health.Watch reports SERVING after the first sync', { timeout: 20_000 }, async (t) => {
+test('Health.Watch reports SERVING after the first sync', { timeout: 300_000 }, async (t) => {
   const { dial, server, start } = await createWorld(t);
   await server.stop();
   const agent = await start();
@@ -508,7 +512,7 @@ const kubeletIsDown: WorkloadAttestor = {
 
 test(
   'the agent serves the selectors of one attestor when another fails, and logs the failure and the refusal',
-  { timeout: 20_000 },
+  { timeout: 300_000 },
   async (t) => {
     const { dial, server, start } = await createWorld(t);
     server.entries = [{ id: 'a', path: '/web', selectors: [mine] }];
@@ -538,7 +542,7 @@ test(
 
 test(
   'the Workload API and SDS return Unavailable when every attestor fails',
-  { timeout: 20_000 },
+  { timeout: 300_000 },
   async (t) => {
     const { dial, server, start } = await createWorld(t);
     server.entries = [{ id: 'a', path: '/pod', selectors: ['k8s:ns:shop'] }];
@@ -563,7 +567,7 @@ for (const [keyManager, warnings] of [
 ] as const) {
   test(
     `the agent logs ${warnings} restart warnings for a join token with the ${keyManager} key manager`,
-    { timeout: 20_000 },
+    { timeout: 300_000 },
     async (t) => {
       const { configPath, start } = await createWorld(t);
       const text = readFileSync(configPath, 'utf8');

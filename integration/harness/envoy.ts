@@ -141,7 +141,7 @@ export class EnvoyAdmin {
       host: '127.0.0.1',
       port: this.port,
       path,
-      timeout: 5_000,
+      timeout: 60_000,
       agent: false,
     });
     return new Promise((resolve, reject) => {

@@ -38,7 +38,7 @@ async function round(): Promise<void> {
     if (!read(`/proc/${name}/cgroup`).includes('/kubepods') || command === '/pause') continue;
     const pid = Number(name);
     const startedMs = systemClock.monotonic();
-    const result = await attestor.attest(pid, AbortSignal.timeout(5_000)).then(
+    const result = await attestor.attest(pid, AbortSignal.timeout(60_000)).then(
       (selectors) => ({ selectors: selectors.map(({ value }) => value) }),
       (error: unknown) => ({ error: messageOf(error) }),
     );

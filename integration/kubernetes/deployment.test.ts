@@ -106,8 +106,6 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 1_20
     const lostMs = performance.now() - removedMs;
     assert.deepEqual((await updates()).slice(seen), ['watcher']);
     t.diagnostic(`new name after ${Math.round(tookMs)} ms, lost after ${Math.round(lostMs)} ms`);
-    // These figures include kubectl's time and are only informative. pods.test.ts asserts the limit
-    // with the agent's own times.
   });
 
   test('deleting a pod disconnects its Envoy, and the replacement is served', async () => {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { eventually } from '../harness/poll.ts';
+import { eventually, when } from '../harness/poll.ts';
 import { hasPodsApi, reasonToSkip } from './cluster/cluster.ts';
 import { Deployment } from './deployment.ts';
 
@@ -206,41 +206,29 @@ suite(
       await assert.rejects(explain('nobody'), /there is no pod \\?"kinds\/nobody\\?" on the node/);
     });
 
-    test('the agent fetches the identity of a new account before its container runs, and explains it', async (t) => {
-      const logsOf = (...what: readonly string[]) =>
-        deployed.kubectl('logs', '--timestamps', ...what);
-      const timeOf = (log: string, text: string) =>
-        Date.parse(
-          log
-            .split('\n')
-            .find((line) => line.includes(text))
-            ?.split(' ')[0] ?? assert.fail(text),
-        );
+    test('the agent fetches the identity of a new account before its container runs, and explains it', async () => {
+      const metadata = { namespace: 'default', name: 'new-0' };
       const containers = [
-        { ...sigil, name: 'main', command: ['sh', '-c', 'echo running; exec sleep 3600'] },
+        {
+          ...sigil,
+          name: 'main',
+          command: ['sleep', '3600'],
+          volumeMounts: [{ name: 'gate', mountPath: '/gate' }],
+        },
       ];
-      const leadsMs: number[] = [];
-      for (let at = 0; at < 10; at++) {
-        const name = `new-${at}`;
-        const metadata = { namespace: 'default', name };
-        await deployed.cluster.apply(
-          { apiVersion: 'v1', kind: 'ServiceAccount', metadata },
-          { ...pod(name, { serviceAccountName: name, containers }), metadata },
-        );
-        leadsMs.push(
-          await eventually(
-            `${name} runs and has its X509-SVID`,
-            async () =>
-              timeOf(await logsOf(name), 'running') -
-              timeOf(await logsOf('-n', 'sigil', 'ds/sigil-agent'), `/sa/${name}`),
-          ),
-        );
-      }
-      leadsMs.sort((a, b) => b - a);
-      t.diagnostic(
-        `the agent asked for the X509-SVID before the container ran: p50 ${leadsMs[4]!} ms, p99 (the least of 10) ${leadsMs[9]!} ms`,
+      // The container cannot start until this ConfigMap exists.
+      const volumes = [{ name: 'gate', configMap: { name: metadata.name } }];
+      await deployed.cluster.apply(
+        { apiVersion: 'v1', kind: 'ServiceAccount', metadata },
+        { ...pod('new-0', { serviceAccountName: 'new-0', containers, volumes }), metadata },
       );
-      assert.ok(leadsMs[4]! > 0, leadsMs.join());
+      await eventually('the agent asks for the X509-SVID', async () =>
+        when((await deployed.agentLog()).includes('/sa/new-0')),
+      );
+      const phase = await deployed.kubectl('get', 'pod', 'new-0', '-o', 'jsonpath={.status.phase}');
+      assert.equal(phase, 'Pending');
+      await deployed.cluster.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata });
+      await deployed.kubectl('wait', '--for=condition=Ready', 'pod/new-0', '--timeout=300s');
       assert.match(
         await deployed.agent('explain', '-pod', 'default/new-0'),
         /It gets an identity[^]*ServiceAccount\/default\/new-0: Registered/,

@@ -111,20 +111,16 @@ suite('the Sigil agent with a real spire-server', { concurrency: 4 }, () => {
         writeFileSync(agent.bundlePath, await server.bundlePem());
         await server.createEntry({ ...entry, spiffeId: `${web}/new` });
         if (recovers) await served(agent, [`${web}/new`]);
-        else await assert.rejects(quick(agent, [`${web}/new`]), /still not/);
+        else {
+          const failures = () => agent.process.output.split('Synchronization failed').length;
+          const before = failures();
+          await eventually('three more syncs fail', () => when(failures() >= before + 3));
+          assert.deepEqual(await fetchIds(agent), [web]);
+        }
         agent.process.assertRunning();
       }));
   }
 });
-
-/** Waits briefly: long enough for a recovery that takes the other modes a few seconds. */
-function quick(agent: RunningAgent, ids: readonly string[]) {
-  return eventually(
-    'an identity of the new server',
-    async () => when((await fetchIds(agent)).join() === ids.join()),
-    { deadlineMs: 10_000, everyMs: 500 },
-  );
-}
 
 async function rebuild(server: RunningServer): Promise<void> {
   await server.process.stop('SIGKILL');

@@ -27,7 +27,7 @@ after(async () => {
 
 async function query(path: string): Promise<unknown> {
   const response = await fetch(`${prometheus}/api/v1/${path}`, {
-    signal: AbortSignal.timeout(5_000),
+    signal: AbortSignal.timeout(60_000),
   });
   return ((await response.json()) as { data: unknown }).data;
 }

@@ -162,7 +162,6 @@ export async function startCluster(tier: 1 | 2, options: ClusterOptions = {}): P
   };
 }
 
-/** Runs up.sh, and retries if another run took the ports between the check and the start. */
 async function bringUp(
   tier: 1 | 2,
   folder: string,
@@ -174,17 +173,8 @@ async function bringUp(
     ...(apiAudience === undefined ? [] : ['--api-audience', apiAudience]),
     ...(tokenWebhook === undefined ? [] : ['--token-webhook', tokenWebhook]),
   ];
-  for (let attempt = 1; ; attempt++) {
-    const port = String(await threeFreePorts());
-    const args = ['--tier', String(tier), '--run', folder, '--port', port, ...more];
-    try {
-      await run(script('up.sh'), args);
-      return;
-    } catch (error) {
-      const isTaken = String((error as { stderr?: unknown }).stderr).includes('already in use');
-      if (!isTaken || attempt === maxAttempts) throw error;
-    }
-  }
+  const port = String(await threeFreePorts());
+  await run(script('up.sh'), ['--tier', String(tier), '--run', folder, '--port', port, ...more]);
 }
 
 /** Builds the images, or reuses those that any run built from the same files. */
@@ -214,8 +204,6 @@ async function threeFreePorts(): Promise<number> {
     if (free.every(Boolean)) return first;
   }
 }
-
-const maxAttempts = 3;
 
 /** Whether each thread of a process was stopped by a signal. */
 function isStopped(pid: number): boolean {

@@ -120,9 +120,10 @@ test('a pepper key rotates under a running agent and cannot be removed while it 
     await assert.rejects(restart('k2', paths[1]!), /./);
     assert.match(server.process.output, /lacks keys that are in use/);
     await restart('k2', paths.join(' '));
+    const restartedMs = Date.now();
     await eventually('the agent reports after the rotation', async () => {
       const [status] = await statuses(server);
-      return Number(status?.last_heartbeat_at_ms) > Date.now() - 1_500 ? true : undefined;
+      return Number(status?.last_heartbeat_at_ms) > restartedMs ? true : undefined;
     });
     const second = new RunningAgent(workspace, server, { name: 'second' });
     writeFileSync(second.bundlePath, await server.bundlePem());

@@ -23,7 +23,6 @@ const orders: readonly (readonly Part[])[] = [
   ['agent', 'server', 'entry', 'Envoy'],
 ];
 const gapMs = 500;
-const maxWaitMs = 40_000;
 
 describe('the parts of a mesh start in any order', () => {
   let workspace: Workspace;
@@ -62,9 +61,7 @@ describe('the parts of a mesh start in any order', () => {
         await sleep(gapMs);
       }
       const lastMs = performance.now();
-      const leaf = await eventually('the certificate', () => envoy?.admin.leaf(), {
-        deadlineMs: maxWaitMs,
-      });
+      const leaf = await eventually('the certificate', () => envoy?.admin.leaf());
       t.diagnostic(`${Math.round(performance.now() - lastMs)} ms after the last`);
       assert.deepEqual(leaf.subject_alt_names, [{ uri: `spiffe://demo.test/${name}` }]);
       await eventually('it is live', async () => when((await envoy?.admin.state()) === 'LIVE'));

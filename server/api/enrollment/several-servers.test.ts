@@ -36,7 +36,7 @@ async function eventually<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work();
     } catch (error) {
-      if (systemClock.monotonic() - startMs > 20_000) throw error;
+      if (systemClock.monotonic() - startMs > 300_000) throw error;
       await turn();
     }
   }

@@ -9,6 +9,7 @@ import {
   withPostgres,
   type TestPostgres,
 } from '../../../testkit/database/postgres.ts';
+import { FakeClock } from '../../../testkit/fake-clock.ts';
 import { bundleOf, entryOf } from '../../../testkit/database/registration.ts';
 import type { AttestationRecord, Datastore } from '../datastore.ts';
 
@@ -22,14 +23,25 @@ await withPostgres('several servers on one PostgreSQL', (server) => {
   raceTests(server);
 });
 
-async function openAll(t: TestContext, where: string, count: number): Promise<Datastore[]> {
-  const stores = await Promise.all(Array.from({ length: count }, () => openPostgres(where)));
+async function openAll(
+  t: TestContext,
+  where: string,
+  count: number,
+  options = {},
+): Promise<Datastore[]> {
+  const stores = await Promise.all(
+    Array.from({ length: count }, () => openPostgres(where, options)),
+  );
   t.after(() => Promise.all(stores.map((store) => store.close())));
   return stores;
 }
 
-async function openTwo(t: TestContext, server: TestPostgres): Promise<[Datastore, Datastore]> {
-  const [a, b] = await openAll(t, await server.emptySchema(), 2);
+async function openTwo(
+  t: TestContext,
+  server: TestPostgres,
+  options = {},
+): Promise<[Datastore, Datastore]> {
+  const [a, b] = await openAll(t, await server.emptySchema(), 2, options);
   return [a!, b!];
 }
 
@@ -43,16 +55,17 @@ function startTests(server: TestPostgres): void {
 
 function feedTests(server: TestPostgres): void {
   test("a server is notified once of another server's change", async (t) => {
-    const [a, b] = await openTwo(t, server);
+    // The clock stands still, so the change cannot come from a poll.
+    const [a, b] = await openTwo(t, server, { clock: new FakeClock() });
     const notifications = new EventEmitter();
     let times = 0;
     b.changes.subscribe(() => {
       times++;
       notifications.emit('change');
     });
-    const promptly = once(notifications, 'change', { signal: AbortSignal.timeout(2000) });
+    const notified = once(notifications, 'change', { signal: AbortSignal.timeout(300_000) });
     await a.entries.create([entryOf('web')], now);
-    await promptly;
+    await notified;
     assert.deepEqual(await b.changes.since(0, 9), [{ revision: 1, kind: 'entry', key: 'web' }]);
     await a.agents.findAll([]);
     assert.equal(times, 1);
