@@ -49,13 +49,12 @@ export function reasonToSkip(
   if (process.env['CI'] || process.env['npm_lifecycle_event']?.startsWith('test')) return false;
   const isBuilt = (path: string, ...args: readonly string[]) =>
     spawnSync('bash', [path, ...args, '--cached'], { stdio: 'ignore' }).status === 0;
-  const build = ['build.sh', ...likeOf(needs)];
   if (!isBuilt(script('build.sh'), ...likeOf(needs))) {
-    return `Kubernetes is not built on this machine: run integration/kubernetes/cluster/${build.join(' ')}`;
+    return 'Kubernetes is missing. Run: npm run setup kubernetes';
   }
   const setup = script('../../../scripts/setup-spire.sh');
   if (needs.spire !== true || isBuilt(setup, spireVersion)) return false;
-  return `SPIRE is not built on this machine: run scripts/setup-spire.sh ${spireVersion}`;
+  return 'SPIRE is missing. Run: npm run setup kubernetes';
 }
 
 const likeOf = ({ like }: { readonly like?: 'kubeadm' }) =>
