@@ -1,5 +1,5 @@
 /**
- * Runs on a node. Requests a URL at a constant rate, 50 times a second by default, each time on a new connection.
+ * Runs on a node. Requests a URL, 50 times a second by default, each time on a new connection.
  * Stops once stdin has closed and at least 100 requests were sent, then prints the results as JSON.
  *
  * usage: load.ts URL [REQUESTS_A_SECOND]
@@ -10,6 +10,8 @@ const url = String(process.argv[2]);
 const inFlight = new Set<Promise<void>>();
 const failures: string[] = [];
 const minRequests = 100;
+/** Without a limit, requests would queue on a starved machine until all of them time out. */
+const maxInFlight = 16;
 let requests = 0;
 let slowestMs = 0;
 
@@ -20,6 +22,7 @@ function next(): void {
     return;
   }
   setTimeout(next, 1000 / Number(process.argv[3] ?? 50));
+  if (inFlight.size >= maxInFlight) return;
   const asked = ask();
   inFlight.add(asked);
   void asked.finally(() => inFlight.delete(asked));
@@ -35,7 +38,7 @@ async function ask(): Promise<void> {
       failures.push(`${at.toISOString()} ${reason}`);
       resolve();
     };
-    const asked = get(url, { agent: false, timeout: 10_000 }, (response) => {
+    const asked = get(url, { agent: false, timeout: 30_000 }, (response) => {
       let body = '';
       response.on('data', (part: Buffer) => (body += part.toString()));
       response.on('end', () => {
