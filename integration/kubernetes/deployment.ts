@@ -249,14 +249,12 @@ export class Deployment {
     return JSON.parse(await this.onNode('curl', '-sSf', '--max-time', '5', url)) as unknown;
   }
 
-  /** Traffic through both sidecars, a new mTLS connection for each request. */
-  async startLoad(url?: string, perSecond = 50): Promise<{ stop(): Promise<LoadReport> }> {
-    const load = await spawnOn(
-      this.cluster.node,
-      'load.ts',
-      url ?? (await this.webUrl()),
-      String(perSecond),
-    );
+  /**
+   * Sends 15 requests a second through both sidecars, each on a new mTLS connection. A higher rate needs more CPU than
+   * the pods request, so on a busy machine its requests would queue until they time out.
+   */
+  async startLoad(url?: string): Promise<{ stop(): Promise<LoadReport> }> {
+    const load = await spawnOn(this.cluster.node, 'load.ts', url ?? (await this.webUrl()), '15');
     const output = text(load.stdout);
     return {
       async stop() {

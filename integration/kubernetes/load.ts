@@ -1,8 +1,8 @@
 /**
- * Runs on a node. Requests a URL, 50 times a second by default, each time on a new connection.
+ * Runs on a node. Requests a URL at a constant rate, each time on a new connection.
  * Stops once stdin has closed and at least 100 requests were sent, then prints the results as JSON.
  *
- * usage: load.ts URL [REQUESTS_A_SECOND]
+ * usage: load.ts URL REQUESTS_A_SECOND
  */
 import { get } from 'node:http';
 
@@ -10,8 +10,6 @@ const url = String(process.argv[2]);
 const inFlight = new Set<Promise<void>>();
 const failures: string[] = [];
 const minRequests = 100;
-/** Without a limit, requests would queue on a starved machine until all of them time out. */
-const maxInFlight = 16;
 let requests = 0;
 let slowestMs = 0;
 
@@ -21,8 +19,7 @@ function next(): void {
     void report();
     return;
   }
-  setTimeout(next, 1000 / Number(process.argv[3] ?? 50));
-  if (inFlight.size >= maxInFlight) return;
+  setTimeout(next, 1000 / Number(process.argv[3]));
   const asked = ask();
   inFlight.add(asked);
   void asked.finally(() => inFlight.delete(asked));
@@ -38,7 +35,7 @@ async function ask(): Promise<void> {
       failures.push(`${at.toISOString()} ${reason}`);
       resolve();
     };
-    const asked = get(url, { agent: false, timeout: 30_000 }, (response) => {
+    const asked = get(url, { agent: false, timeout: 10_000 }, (response) => {
       let body = '';
       response.on('data', (part: Buffer) => (body += part.toString()));
       response.on('end', () => {

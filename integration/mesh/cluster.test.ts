@@ -84,7 +84,7 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
      */
     async function underLoad(t: TestContext, work: () => Promise<void>): Promise<void> {
       const start = async (at: string) =>
-        sigil.startLoad(`http://${await addressOf(at, 'web')}:8080/call`, 15);
+        sigil.startLoad(`http://${await addressOf(at, 'web')}:8080/call`);
       const [meshed, plain] = [await start('store'), await start('twin')];
       let reports;
       try {

@@ -40,7 +40,7 @@ suite('the mesh of 0.2 on a kubeadm-like cluster', { skip, timeout: 1_200_000 },
       kubectl -n store rollout restart deployment ${app}; kubectl -n store wait --for=delete $old --timeout=300s`);
 
   async function underLoad(t: TestContext, work: () => Promise<void>): Promise<void> {
-    const load = await sigil.startLoad(url, 15);
+    const load = await sigil.startLoad(url);
     let report;
     try {
       await work();

@@ -2,21 +2,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Traffic continues until more than this many requests were sent, however short the disturbance was. */
 const minRequests = 100;
-/** Without a limit, requests would queue on a starved machine until all of them time out. */
-const maxInFlight = 16;
 
 /** Fetches a URL, and returns the status and the whole body. */
 export async function fetchPage(url: string): Promise<{ status: number; body: string }> {
   const response = await fetch(url, {
-    signal: AbortSignal.timeout(30_000),
+    signal: AbortSignal.timeout(10_000),
   });
   return { status: response.status, body: (await response.text()).trim() };
 }
 
-/**
- * Requests a URL at a constant rate until `stop`. It waits for a response only while `maxInFlight` requests are
- * unanswered.
- */
+/** Requests a URL at a constant rate until `stop`, whether or not earlier requests were answered. */
 export class WebTraffic {
   readonly #url: string;
   readonly #ending = new AbortController();
@@ -48,7 +43,6 @@ export class WebTraffic {
       this.#inFlight.add(one);
       void one.finally(() => this.#inFlight.delete(one));
       await sleep(intervalMs);
-      if (this.#inFlight.size >= maxInFlight) await Promise.race(this.#inFlight);
     }
   }
 

@@ -29,7 +29,8 @@ test('two servers over PostgreSQL serve the mesh', async () => {
 
 for (const lost of ['server', 'server-2']) {
   test(`requests succeed and new identities are signed while ${lost} is down`, async () => {
-    const traffic = new WebTraffic(frontend);
+    // Other projects run beside this one, and leave its sidecars too little CPU for the default rate.
+    const traffic = new WebTraffic(frontend, 15);
     await mesh.compose(['kill', lost]);
     // An entry that no agent has seen needs a server to sync from and to sign.
     const survivor = lost === 'server' ? 'server-2' : 'server';
