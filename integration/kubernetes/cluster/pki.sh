@@ -11,6 +11,8 @@ api_url=$2
 mkdir -p "$1"
 cd "$1"
 folder=$PWD
+# Most openssl commands would parse all of the system's CAs first, which takes half of their time.
+export SSL_CERT_FILE=/dev/null
 
 new_key() {
   openssl ecparam -name prime256v1 -genkey -noout -out "$1" 2>/dev/null
