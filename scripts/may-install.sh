@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Setup scripts call `may-install.sh PEER` before they install. Under `npm test` and `npm run test:*`, which must
-# install nothing, it fails and prints the setup command.
+# install nothing, it fails and prints the setup command, also into the file that test.sh prints at its end.
 case ${npm_lifecycle_event:-} in
-  test) echo "$1 is missing. Run: npm run setup" >&2 ;;
-  test:*) echo "$1 is missing. Run: npm run setup ${npm_lifecycle_event#test:}" >&2 ;;
+  test) suite= ;;
+  test:*) suite=" ${npm_lifecycle_event#test:}" ;;
   *) exit 0 ;;
 esac
+echo "$1 is missing. Run: npm run setup$suite" | tee -a "${SIGIL_MISSING_PEERS:-/dev/null}" >&2
 exit 1

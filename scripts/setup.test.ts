@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { globSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../testkit/temporary-folder.ts';
@@ -45,4 +45,14 @@ test('a suite that lacks a peer fails with the command that installs it', () => 
   const env = { XDG_CACHE_HOME: temporaryFolder(), npm_lifecycle_event: 'test:mesh:cluster' };
   const { status, stderr } = bash('setup-helm.sh', env);
   assert.deepEqual([status, stderr], [1, 'Helm is missing. Run: npm run setup mesh:cluster\n']);
+});
+
+test('the last line of a run names the peer that its tests lacked', () => {
+  const folder = temporaryFolder();
+  const file = join(folder, 'needs-helm.test.cjs');
+  writeFileSync(file, `require('child_process').execSync('bash scripts/setup-helm.sh');`);
+  const env = { XDG_CACHE_HOME: folder, npm_lifecycle_event: 'test:console' };
+  const { status, stderr } = bash(`test.sh ${file}`, env);
+  assert.equal(status, 1);
+  assert.equal(stderr.trim().split('\n').at(-1), 'Helm is missing. Run: npm run setup console');
 });

@@ -32,7 +32,10 @@ else
 fi
 
 counts=$(mktemp)
-trap 'rm -f "$counts"' EXIT
+SIGIL_MISSING_PEERS=$(mktemp)
+export SIGIL_MISSING_PEERS
+# Among the stack traces of many failed tests, the command that installs a missing peer is easy to overlook.
+trap 'sort -u "$SIGIL_MISSING_PEERS" >&2; rm -f "$counts" "$SIGIL_MISSING_PEERS"' EXIT
 # When .ci/run ends a suite that hangs, outlive node, whose counts name the files that still ran.
 trap : TERM
 status=0
