@@ -130,17 +130,17 @@ async function createManyEntries(
   parent_id: string,
 ): Promise<void> {
   const selectors = ['a', 'b', 'c'].map((one) => ({ type: 'k8s', value: `pod-label:app:${one}` }));
-  for (let from = 0; from < 20_000; from += 5000) {
-    const entries = Array.from({ length: 5000 }, (_, at) => ({
-      entry_id: `bystander-${from + at}`,
-      spiffe_id: `spiffe://demo.test/bystander/of/the/crowd/number/${from + at}`,
-      additional_attributes: { disable_x509_svid_prefetch: true },
-      ...{ parent_id, selectors: [...selectors, { type: 'unix', value: 'uid:4294967000' }] },
-    }));
-    const path = workspace.path('entries.json');
-    writeFileSync(path, JSON.stringify({ entries }));
-    await server.json('entry', 'create', '-data', path);
-  }
+  const entries = Array.from({ length: 20_000 }, (_, at) => ({
+    entry_id: `bystander-${at}`,
+    spiffe_id: `spiffe://demo.test/bystander/of/the/crowd/number/${at}`,
+    additional_attributes: { disable_x509_svid_prefetch: true },
+    ...{ parent_id, selectors: [...selectors, { type: 'unix', value: 'uid:4294967000' }] },
+  }));
+  const path = workspace.path('entries.json');
+  writeFileSync(path, JSON.stringify({ entries }));
+  // `entry apply` sends small batches. On a busy machine, a large one can miss the deadline of its call.
+  const { code, stderr } = await server.cli('entry', 'apply', '-f', path);
+  assert.equal(code, 0, stderr);
 }
 
 function served(agent: RunningAgent, ids: readonly string[]): Promise<true> {
