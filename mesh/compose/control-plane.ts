@@ -17,6 +17,17 @@ export function agentIdOf(trustDomain: string): string {
   return `spiffe://${trustDomain}/compose/agent`;
 }
 
+/**
+ * Returns a health check that runs every 2 s until it passes, and then every 30 s. Each check starts a process in its
+ * container, so frequent ones would keep a laptop busy. Docker has `start_interval` for this only since version 25.
+ * /dev/shm is empty at each start of a container.
+ */
+export function pacedHealthcheck(...command: readonly string[]) {
+  const script =
+    'rm /dev/shm/healthy 2>/dev/null && sleep 28; "$$0" "$$@" && touch /dev/shm/healthy';
+  return { test: ['CMD', 'sh', '-c', script, ...command], interval: '2s', timeout: '60s' };
+}
+
 /** Returns the services, volumes and network of the server, the agent and the console. None of the services is a one-off job. */
 export function controlPlane(options: ControlPlaneOptions) {
   const { build, images, policies, trustDomain } = options;
@@ -25,9 +36,7 @@ export function controlPlane(options: ControlPlaneOptions) {
     ...(build && { build: { ...build, target } }),
   });
   const healthcheck = (...command: string[]) => ({
-    test: ['CMD', ...command],
-    interval: '3s',
-    timeout: '20s',
+    ...pacedHealthcheck(...command),
     start_period: '120s',
   });
   const common = { ...confined, restart: 'on-failure', networks: ['sigil'] };

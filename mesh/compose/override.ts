@@ -11,6 +11,7 @@ import {
   agentSocketMount,
   confined,
   controlPlane,
+  pacedHealthcheck,
   workloadsMount,
   type ControlPlaneOptions,
 } from './control-plane.ts';
@@ -130,12 +131,7 @@ function podOf(replica: Replica, project: ComposeProject, options: OverrideOptio
       },
       tmpfs: ['/tmp'],
       volumes: [workloadsMount],
-      healthcheck: {
-        test: ['CMD', 'sigil-compose-network', 'check'],
-        interval: '2s',
-        timeout: '30s',
-        retries: 6,
-      },
+      healthcheck: { ...pacedHealthcheck('sigil-compose-network', 'check'), retries: 6 },
       depends_on: { 'sigil-agent': { condition: 'service_healthy' } },
     },
     sidecar: {

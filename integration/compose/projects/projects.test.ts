@@ -8,6 +8,12 @@ import { standIns } from '../harness/compose-project.ts';
 import { docker } from '../harness/docker.ts';
 import { MeshedProject } from './meshed-project.ts';
 
+interface HealthCheck {
+  readonly Start: string;
+  readonly End: string;
+  readonly ExitCode: number;
+}
+
 suite('a web server with a cache and a database', { timeout: 600_000 }, () => {
   let project: MeshedProject;
   after(() => project.remove());
@@ -91,6 +97,17 @@ suite('a web server with a cache and a database', { timeout: 600_000 }, () => {
     assert.equal(await pingFromJob(), '');
     rmSync(policyFile('typo.yaml'));
     await eventually('the files count again', () => project.mesh('status'));
+  });
+
+  test('a healthy container pauses between its health checks', async () => {
+    for (const service of ['sigil-server', 'sigil-agent', 'cache-sigil-network']) {
+      const inspect = ['inspect', '--format', '{{json .State.Health.Log}}', await idOf(service)];
+      const { Start, End } = await eventually(`${service} passes twice in a row`, async () => {
+        const log = JSON.parse(await docker(inspect)) as HealthCheck[];
+        return log.find((one, at) => one.ExitCode === 0 && log[at - 1]?.ExitCode === 0);
+      });
+      assert.ok(Date.parse(End) - Date.parse(Start) >= 28_000, `${service}: ${Start} to ${End}`);
+    }
   });
 
   test('a service that is restarted or recreated alone stays in the mesh', async () => {

@@ -7,7 +7,7 @@ services:
     command: [--http_port, '8222']
     healthcheck:
       test: [CMD, curl, -fs, 'http://localhost:8222/healthz']
-      interval: 1s
+      interval: 3s
       retries: 120
 
   Job_Worker:

@@ -2,7 +2,7 @@
 name: shop
 
 x-healthcheck: &healthcheck
-  interval: 1s
+  interval: 3s
   retries: 120
 
 services:
