@@ -13,13 +13,9 @@ x-defaults: &defaults
 
 x-patience: &patience
   interval: 3s
-  timeout: 40s
+  timeout: 10s
   start_period: 120s
   retries: 20
-
-# Runs a health check, but waits first if the last one passed: starting Node every 3 s would keep a laptop busy. Docker has
-# `start_interval` for this only since version 25. /dev/shm is empty at each start of a container.
-x-paced: &paced 'rm /dev/shm/healthy 2>/dev/null && sleep 27; "$$0" "$$@" && touch /dev/shm/healthy'
 
 x-server: &server
   <<: *defaults
@@ -38,8 +34,7 @@ x-server: &server
     target: server
   healthcheck:
     <<: *patience
-    test:
-      ['CMD', 'sh', '-c', *paced, 'sigil-server', 'healthcheck', '-socketPath=/run/sigil/api.sock']
+    test: ['CMD', 'sigil-server', 'healthcheck', '-socketPath', '/run/sigil/api.sock']
 
 x-app: &app
   <<: *defaults
@@ -53,9 +48,6 @@ x-app: &app
     <<: *patience
     test:
       - CMD
-      - sh
-      - -c
-      - *paced
       - node
       - -e
       - 'fetch("http://127.0.0.1:8080/ready").then(({ ok }) => process.exit(Number(!ok)), () => process.exit(1))'
@@ -138,8 +130,7 @@ services:
       - agent-socket:/run/sigil
     healthcheck:
       <<: *patience
-      test:
-        ['CMD', 'sh', '-c', *paced, 'sigil-agent', 'healthcheck', '-socketPath=/run/sigil/api.sock']
+      test: ['CMD', 'sigil-agent', 'healthcheck', '-socketPath', '/run/sigil/api.sock']
     depends_on:
       register:
         condition: service_completed_successfully
