@@ -250,8 +250,8 @@ export class Deployment {
   }
 
   /**
-   * Sends 15 requests a second through both sidecars, each on a new mTLS connection. A higher rate needs more CPU than
-   * the pods request, so on a busy machine its requests would queue until they time out.
+   * Sends 15 requests a second through both sidecars, each on a new mTLS connection. At 50 a second, the pods get too
+   * little CPU on a busy machine, and requests queue until they time out.
    */
   async startLoad(url?: string): Promise<{ stop(): Promise<LoadReport> }> {
     const load = await spawnOn(this.cluster.node, 'load.ts', url ?? (await this.webUrl()), '15');

@@ -20,7 +20,8 @@ export function agentIdOf(trustDomain: string): string {
 /**
  * Returns a health check that runs every 2 s until it passes, and then every 30 s. Each check starts a process in its
  * container, so frequent ones would keep a laptop busy. Docker has `start_interval` for this only since version 25.
- * /dev/shm is empty at each start of a container.
+ * So a check that passes leaves a file, which makes the next one sleep first. /dev/shm is empty at each start of a
+ * container, so a restarted one is checked at once.
  */
 export function pacedHealthcheck(...command: readonly string[]) {
   const script =
