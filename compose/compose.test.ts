@@ -3,10 +3,9 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { renderBootstrap } from '../envoy/bootstrap.ts';
 import { lintEnvoyConfig } from '../envoy/lint.ts';
 import { defaultImages } from '../testcontainers/containers.ts';
-import { header, sidecars } from './sidecars.ts';
+import { bootstrapOf, sidecars } from './sidecars.ts';
 import { loadAgentConfig, loadServerConfig, prepareAgentPlugins } from '../testkit/load-config.ts';
 
 const pathOf = (name: string) => fileURLToPath(new URL(name, import.meta.url));
@@ -26,11 +25,7 @@ const { services } = parse(read('../docker-compose.yml'), { merge: true }) as {
 for (const [name, options] of Object.entries(sidecars)) {
   test(`the bootstrap of the ${name} is what the generator makes, and the linter likes it`, () => {
     const text = read(`envoy/${name}.yaml`);
-    assert.equal(
-      text,
-      header + renderBootstrap(options),
-      'run scripts/generate/compose-sidecars.ts',
-    );
+    assert.equal(text, bootstrapOf(options), 'run scripts/generate/compose-sidecars.ts');
     assert.deepEqual(lintEnvoyConfig(text), []);
   });
 

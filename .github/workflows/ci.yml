@@ -39,6 +39,9 @@ jobs:
           go-version: '1.26'
           cache: false
       - uses: mamba-org/setup-micromamba@v2
+      # One test restarts Docker, so the suite must start an engine of its own.
+      - if: matrix.suite == 'compose'
+        run: sudo systemctl stop docker.socket docker.service
       - if: matrix.suite == 'unit'
         run: .ci/run unit
       # Setup installs packages, and several suites create network namespaces.

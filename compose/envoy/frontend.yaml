@@ -35,7 +35,7 @@ static_resources:
                     pipe:
                       path: /run/sigil/api.sock
     - name: upstream_9001
-      type: STRICT_DNS
+      type: LOGICAL_DNS
       connect_timeout: 5s
       typed_extension_protocol_options:
         envoy.extensions.upstreams.http.v3.HttpProtocolOptions:

@@ -1,10 +1,9 @@
 // Writes compose/envoy/ with the same code as `sigil-agent envoy bootstrap`. docker-compose.yml
 // mounts these Envoy bootstraps, and people read them as examples.
 import { writeFileSync } from 'node:fs';
-import { header, sidecars } from '../../compose/sidecars.ts';
-import { renderBootstrap } from '../../envoy/bootstrap.ts';
+import { bootstrapOf, sidecars } from '../../compose/sidecars.ts';
 
 for (const [name, options] of Object.entries(sidecars)) {
   const path = new URL(`../../compose/envoy/${name}.yaml`, import.meta.url);
-  writeFileSync(path, header + renderBootstrap(options));
+  writeFileSync(path, bootstrapOf(options));
 }

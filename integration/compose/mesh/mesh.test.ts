@@ -1,11 +1,8 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { temporaryFolder } from '../../../testkit/temporary-folder.ts';
 import { eventually, when } from '../../harness/poll.ts';
 import { ComposeProject } from '../harness/compose-project.ts';
 import { docker, tryDocker } from '../harness/docker.ts';
@@ -16,11 +13,7 @@ const verifiedResponse = {
   body: '{"frontend":"spiffe://compose.test/frontend","backend":"spiffe://compose.test/backend"}',
 };
 const mesh = new ComposeProject('sigil-mesh', {
-  files: [
-    'compose/console-port.yml',
-    'integration/compose/mesh/third.yml',
-    'integration/compose/mesh/bootstrap.yml',
-  ],
+  files: ['compose/console-port.yml', 'integration/compose/mesh/third.yml'],
 });
 const defaultServices = ['frontend', 'frontend-sidecar', 'backend', 'backend-sidecar', 'console'];
 let frontend = '';
@@ -145,30 +138,15 @@ for (const service of ['agent', 'server']) {
 
 const control = process.env['SIGIL_DOCKERD'];
 test(
-  'no request to a fixed address fails while the Docker daemon restarts, and new containers are attested afterwards',
-  { skip: control === undefined ? 'the engine is not ours to restart' : false },
+  'no request fails while the Docker daemon restarts, and new containers are attested afterwards',
+  { skip: control === undefined && !process.env['CI'] && 'the engine is not ours to restart' },
   async () => {
+    assert.ok(control, 'stop the running Docker engine, so that the suite starts one of its own');
     // A synchronous call would pause the traffic, which this process sends.
     const run = async (action: string) => {
-      const child = spawn(control ?? '', [action], { stdio: 'ignore' });
+      const child = spawn(control, [action], { stdio: 'ignore' });
       assert.deepEqual(await once(child, 'exit'), [0, null]);
     };
-    // The daemon is also the DNS server. A lookup that finds no address while it starts empties Envoy's cluster, so
-    // this sidecar gets the backend's address instead of its name.
-    const bootstrap = join(temporaryFolder(), 'envoy.yaml');
-    const text = readFileSync('compose/envoy/frontend.yaml', 'utf8')
-      .replace('type: STRICT_DNS', 'type: STATIC')
-      .replace('address: backend', `address: ${await mesh.addressOf('backend')}`);
-    writeFileSync(bootstrap, text);
-    chmodSync(bootstrap, 0o644);
-    const recreateSidecar = async () => {
-      const up = ['up', '--detach', '--pull', 'never', '--no-deps', '--force-recreate'];
-      await mesh.compose([...up, 'frontend-sidecar'], { FRONTEND_BOOTSTRAP: bootstrap });
-      await eventually('the new sidecar is served', async () =>
-        when((await fetchPage(frontend)).status === 200),
-      );
-    };
-    await recreateSidecar();
     const traffic = new WebTraffic(frontend);
     await run('stop');
     const sent = traffic.requests;
@@ -179,7 +157,11 @@ test(
     );
     assert.deepEqual(await traffic.stop(), []);
     // A recreated sidecar makes the agent query the restarted daemon.
-    await recreateSidecar();
+    const up = ['up', '--detach', '--pull', 'never', '--no-deps', '--force-recreate'];
+    await mesh.compose([...up, 'frontend-sidecar']);
+    await eventually('the new sidecar is served', async () =>
+      when((await fetchPage(frontend)).status === 200),
+    );
     assert.deepEqual(await fetchPage(frontend), verifiedResponse);
   },
 );
