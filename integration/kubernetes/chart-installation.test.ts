@@ -1,5 +1,6 @@
 // Follows docs/helm.md and docs/migrating-from-spire-charts.md with the real Helm, on a
 // kubeadm-like cluster with two nodes. Files start in alphabetical order, and this one takes longest, so its name sorts early.
+// The tests up to the uninstall share one installation, and each later one makes its own, so any of them can run alone.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync } from 'node:fs';
@@ -10,12 +11,13 @@ import { readPage } from '../harness/page.ts';
 import { eventually, when } from '../harness/poll.ts';
 import { previous, whyNoPrevious } from '../spire/previous-release.ts';
 import { reasonToSkip, spireVersion } from './cluster/cluster.ts';
-import { assertNoFailedRequests, Deployment } from './deployment.ts';
+import { Deployment } from './deployment.ts';
 import {
   previousChartCommit,
   writePreviousChart,
   writePreviousInstallation,
 } from './helm/previous-installation.ts';
+import { assertNoFailedRequests, startExampleTraffic } from './traffic.ts';
 
 const page = readPage('docs/helm.md');
 const [backUpOnce = '', restore = '', resume = ''] = page.commandsOf('Back up and restore');
@@ -29,6 +31,8 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
   let notes = '';
   before(async () => {
     sigil = await Deployment.startLikeKubeadm([]);
+    notes = await follow(page.commandsOf('Install')[1] ?? '');
+    await follow('kubectl apply -k manifests/example');
   });
   after(() => sigil.stop());
 
@@ -59,7 +63,7 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
   async function underTraffic(work: () => Promise<void>): Promise<string> {
     assert.deepEqual(await sigil.ask(), verifiedPeers);
     const applications = await podsOf('sigil-example', 'app');
-    const load = await sigil.startLoad();
+    const load = await startExampleTraffic(sigil);
     let report;
     try {
       await work();
@@ -83,8 +87,6 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
   }
 
   test('installs with default values and serves hand-written sidecars', async () => {
-    notes = await follow(page.commandsOf('Install')[1] ?? '');
-    await follow('kubectl apply -k manifests/example');
     assert.deepEqual(await sigil.ask(), verifiedPeers);
   });
 
@@ -314,9 +316,8 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
     });
     t.diagnostic(report);
     await sigil.agent('healthcheck', '-socketPath', '/run/spire/agent-sockets/api.sock');
-  });
 
-  test("after the migration the next CA is Sigil's own root, and a new pod gets its socket and identity", async () => {
+    // The next CA is Sigil's own root, and a new pod gets its socket and identity.
     const roots = async () => (await sigil.server('bundle', 'show')).match(/BEGIN/g)?.length;
     assert.equal(await roots(), 1);
     await sigil.server('localauthority', 'x509', 'prepare');

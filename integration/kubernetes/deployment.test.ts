@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually, when } from '../harness/poll.ts';
 import { hasPodsApi, reasonToSkip } from './cluster/cluster.ts';
-import { waitForAgentLog, assertNoFailedRequests, Deployment } from './deployment.ts';
+import { waitForAgentLog, Deployment } from './deployment.ts';
+import { assertNoFailedRequests, startExampleTraffic } from './traffic.ts';
 
 const webId = 'spiffe://example.org/ns/sigil-example/sa/web';
 const ordersId = 'spiffe://example.org/ns/sigil-example/sa/orders';
@@ -57,7 +58,7 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 1_20
   });
 
   test('no request fails during a rolling restart of the agents', async () => {
-    const load = await sigil.startLoad();
+    const load = await startExampleTraffic(sigil);
     const before = await sigil.podOf('sigil', 'app.kubernetes.io/name=sigil-agent');
     await sigil.kubectl('-n', 'sigil', 'rollout', 'restart', 'daemonset/sigil-agent');
     await sigil.rolledOut('sigil', 'daemonset/sigil-agent');
@@ -132,7 +133,7 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 1_20
   });
 
   test("the agent's log names a permission that the server lost, and traffic continues until it is restored", async () => {
-    const load = await sigil.startLoad();
+    const load = await startExampleTraffic(sigil);
     await sigil.kubectl('delete', 'clusterrolebinding', 'sigil-server');
     await sigil.kubectl('-n', 'sigil', 'rollout', 'restart', 'daemonset/sigil-agent');
     await waitForAgentLog(sigil, /cannot create resource [^ ]*tokenreviews/);
@@ -150,7 +151,7 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 1_20
     try {
       await sigil.killContainer(uid, 'envoy');
       assert.deepEqual(await sigil.ask(url), verifiedPeers);
-      const load = await sigil.startLoad(url);
+      const load = await startExampleTraffic(sigil, url);
       // That takes five requests that time out. By then the kubelet's cached authorizations have expired.
       await eventually(
         'the kubelet gives up reporting its status',
@@ -166,7 +167,7 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 1_20
   });
 
   test('an agent without hostPID refuses every caller, is not ready, and logs the fix', async () => {
-    const load = await sigil.startLoad();
+    const load = await startExampleTraffic(sigil);
     const setHostPid = (hostPID: boolean) =>
       sigil.kubectl(
         ...['-n', 'sigil', 'patch', 'daemonset', 'sigil-agent'],
@@ -221,7 +222,7 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 1_20
   });
 
   test('replacing the agent of one node does not affect the pods on either node', async () => {
-    const load = await sigil.startLoad();
+    const load = await startExampleTraffic(sigil);
     const list = ['-n', 'sigil', 'get', 'pod', '-l', 'app.kubernetes.io/name=sigil-agent'];
     const onSecond = ['--field-selector', 'spec.nodeName=n2', '-o', 'name'];
     const agent = (await sigil.kubectl(...list, ...onSecond)).trim();

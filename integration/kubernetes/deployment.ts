@@ -3,7 +3,6 @@ import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { eventually, hangDeadlineMs } from '../harness/poll.ts';
 import { startCluster, type Cluster, type Image, type Node } from './cluster/cluster.ts';
@@ -11,13 +10,6 @@ import { imagesOfManifests } from './images-of-manifests.ts';
 
 const run = promisify(execFile);
 const file = (name: string) => new URL(name, import.meta.url).pathname;
-
-interface LoadReport {
-  readonly requests: number;
-  readonly slowestMs: number;
-  readonly failed: number;
-  readonly failures: readonly string[];
-}
 
 /** The part of `sigil-agent sds list` that tests look at. */
 interface SdsStream {
@@ -249,21 +241,6 @@ export class Deployment {
     return JSON.parse(await this.onNode('curl', '-sSf', '--max-time', '5', url)) as unknown;
   }
 
-  /**
-   * Sends 15 requests a second through both sidecars, each on a new mTLS connection. At 50 a second, the pods get too
-   * little CPU on a busy machine, and requests queue until they time out.
-   */
-  async startLoad(url?: string): Promise<{ stop(): Promise<LoadReport> }> {
-    const load = await spawnOn(this.cluster.node, 'load.ts', url ?? (await this.webUrl()), '15');
-    const output = text(load.stdout);
-    return {
-      async stop() {
-        load.stdin.end();
-        return JSON.parse((await output).trim().split('\n').at(-1) ?? '') as LoadReport;
-      },
-    };
-  }
-
   /** Kills a container's main process, as the OOM killer does. */
   async killContainer(podUid: string, program: string): Promise<void> {
     const script = `for pid in $(pgrep -x ${program}); do
@@ -291,7 +268,7 @@ export class Deployment {
 }
 
 /** Starts a program of this folder on a node; it ends with the node. */
-async function spawnOn({ nsexec }: Node, program: string, ...args: readonly string[]) {
+export async function spawnOn({ nsexec }: Node, program: string, ...args: readonly string[]) {
   const command = [process.execPath, file(program), ...args];
   const started = spawn(nsexec, command, { stdio: ['pipe', 'pipe', 'inherit'] });
   await once(started.stdout, 'readable');
@@ -307,14 +284,5 @@ export async function waitForAgentLog(deployment: Deployment, line: RegExp) {
       return found === null ? undefined : found[0];
     },
     { everyMs: 300 },
-  );
-}
-
-/** Asserts that no request failed. */
-export function assertNoFailedRequests(report: LoadReport): void {
-  console.log(`${report.requests} requests, the slowest in ${report.slowestMs} ms`);
-  assert.deepEqual(
-    { failed: report.failed, failures: report.failures },
-    { failed: 0, failures: [] },
   );
 }

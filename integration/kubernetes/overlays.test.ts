@@ -4,7 +4,8 @@ import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '../harness/poll.ts';
 import { reasonToSkip } from './cluster/cluster.ts';
-import { assertNoFailedRequests, Deployment } from './deployment.ts';
+import { Deployment } from './deployment.ts';
+import { assertNoFailedRequests, startExampleTraffic } from './traffic.ts';
 
 const webId = 'spiffe://example.org/ns/sigil-example/sa/web';
 const ordersId = 'spiffe://example.org/ns/sigil-example/sa/orders';
@@ -75,7 +76,7 @@ suite('the overlays', { skip: reasonToSkip({ spire: true }), timeout: 1_200_000 
   });
 
   test('ha: no request fails while one server is down and the agents are replaced', async () => {
-    const load = await deployed.startLoad();
+    const load = await startExampleTraffic(deployed);
     const scale = (replicas: number) =>
       deployed.kubectl(
         ...['-n', 'sigil', 'scale', 'statefulset/sigil-server', `--replicas=${replicas}`],

@@ -6,6 +6,7 @@ import { after, afterEach, before, suite, test, type TestContext } from 'node:te
 import { helmPath } from '../../scripts/chart/render.ts';
 import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
 import { Deployment } from '../kubernetes/deployment.ts';
+import { startTraffic } from '../kubernetes/traffic.ts';
 import { eventually, when } from '../harness/poll.ts';
 import { followTutorial } from '../harness/tutorial.ts';
 import { readPage } from '../harness/page.ts';
@@ -84,7 +85,7 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
      */
     async function underLoad(t: TestContext, work: () => Promise<void>): Promise<void> {
       const start = async (at: string) =>
-        sigil.startLoad(`http://${await addressOf(at, 'web')}:8080/call`);
+        startTraffic(sigil, `http://${await addressOf(at, 'web')}:8080/call`, 15);
       const [meshed, plain] = [await start('store'), await start('twin')];
       let reports;
       try {

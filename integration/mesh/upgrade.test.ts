@@ -7,8 +7,9 @@ import { helmPath } from '../../scripts/chart/render.ts';
 import { readPage } from '../harness/page.ts';
 import { eventually, when } from '../harness/poll.ts';
 import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
-import { assertNoFailedRequests, Deployment } from '../kubernetes/deployment.ts';
+import { Deployment } from '../kubernetes/deployment.ts';
 import { extract } from '../kubernetes/helm/previous-installation.ts';
+import { assertNoFailedRequests, startTraffic } from '../kubernetes/traffic.ts';
 import { lastRelease } from '../spire/previous-release.ts';
 import { namespace, object, pair } from './objects.ts';
 
@@ -40,7 +41,7 @@ suite('the mesh of 0.2 on a kubeadm-like cluster', { skip, timeout: 1_200_000 },
       kubectl -n store rollout restart deployment ${app}; kubectl -n store wait --for=delete $old --timeout=300s`);
 
   async function underLoad(t: TestContext, work: () => Promise<void>): Promise<void> {
-    const load = await sigil.startLoad(url);
+    const load = await startTraffic(sigil, url, 15);
     let report;
     try {
       await work();

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Traffic continues until more than this many requests were sent, however short the disturbance was. */
 const minRequests = 100;
+const intervalMs = 20;
 
 /** Fetches a URL, and returns the status and the whole body. */
 export async function fetchPage(url: string): Promise<{ status: number; body: string }> {
@@ -20,9 +21,9 @@ export class WebTraffic {
   readonly #running: Promise<void>;
   #requests = 0;
 
-  constructor(url: string, perSecond = 50) {
+  constructor(url: string) {
     this.#url = url;
-    this.#running = this.#run(1000 / perSecond);
+    this.#running = this.#run();
   }
 
   get requests(): number {
@@ -37,7 +38,7 @@ export class WebTraffic {
     return this.#failures;
   }
 
-  async #run(intervalMs: number): Promise<void> {
+  async #run(): Promise<void> {
     while (!this.#ending.signal.aborted || this.#requests <= minRequests) {
       const one = this.#send();
       this.#inFlight.add(one);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { eventually, when } from '../../harness/poll.ts';
 import { ComposeProject } from '../harness/compose-project.ts';
+import { docker } from '../harness/docker.ts';
 import { fetchPage, WebTraffic } from '../harness/web-traffic.ts';
 
 const verifiedResponse = {
@@ -13,6 +14,10 @@ let frontend = '';
 
 before(async () => {
   await mesh.up();
+  // Other projects run beside this one. They must not take the CPU that the traffic needs.
+  const serving = ['frontend', 'frontend-sidecar', 'backend', 'backend-sidecar'];
+  const ids = (await mesh.compose(['ps', '--quiet', ...serving])).split('\n');
+  await docker(['update', '--cpu-shares', '10240', ...ids]);
   frontend = `http://${await mesh.addressOf('frontend')}:8080/`;
 });
 
@@ -29,8 +34,7 @@ test('two servers over PostgreSQL serve the mesh', async () => {
 
 for (const lost of ['server', 'server-2']) {
   test(`requests succeed and new identities are signed while ${lost} is down`, async () => {
-    // Other projects run beside this one, and leave its sidecars too little CPU for the default rate.
-    const traffic = new WebTraffic(frontend, 15);
+    const traffic = new WebTraffic(frontend);
     await mesh.compose(['kill', lost]);
     // An entry that no agent has seen needs a server to sync from and to sign.
     const survivor = lost === 'server' ? 'server-2' : 'server';

@@ -34,6 +34,8 @@ export interface Cluster {
   withoutApiServer<T>(work: () => Promise<T>): Promise<T>;
   /** The first node; tier 2 only. */
   readonly node: Node;
+  /** All nodes so far; tier 2 only. */
+  readonly nodes: readonly Node[];
   /** Adds the second node, with the same images. */
   join(): Promise<Node>;
   stop(): Promise<void>;
@@ -103,6 +105,7 @@ export async function startCluster(tier: 1 | 2, options: ClusterOptions = {}): P
     }
   };
   const node = nodeIn(folder, 'n1');
+  const nodes = [node];
   try {
     await bringUp(tier, folder, options);
     await addAliases(node);
@@ -151,10 +154,12 @@ export async function startCluster(tier: 1 | 2, options: ClusterOptions = {}): P
       }
     },
     node,
+    nodes,
     async join() {
       const { stdout } = await run(script('join.sh'), [folder]);
       const second = nodeIn(stdout.trim(), 'n2');
       await addAliases(second);
+      nodes.push(second);
       return second;
     },
     stop,
