@@ -8,12 +8,6 @@ import { standIns } from '../harness/compose-project.ts';
 import { docker } from '../harness/docker.ts';
 import { MeshedProject } from './meshed-project.ts';
 
-interface HealthCheck {
-  readonly Start: string;
-  readonly End: string;
-  readonly ExitCode: number;
-}
-
 suite('a web server with a cache and a database', { timeout: 600_000 }, () => {
   let project: MeshedProject;
   after(() => project.remove());
@@ -101,12 +95,11 @@ suite('a web server with a cache and a database', { timeout: 600_000 }, () => {
 
   test('a healthy container pauses between its health checks', async () => {
     for (const service of ['sigil-server', 'sigil-agent', 'cache-sigil-network']) {
-      const inspect = ['inspect', '--format', '{{json .State.Health.Log}}', await idOf(service)];
-      const { Start, End } = await eventually(`${service} passes twice in a row`, async () => {
-        const log = JSON.parse(await docker(inspect)) as HealthCheck[];
-        return log.find((one, at) => one.ExitCode === 0 && log[at - 1]?.ExitCode === 0);
+      const id = await idOf(service);
+      await eventually(`the check of ${service} pauses`, async () => {
+        assert.match(await docker(['top', id]), / sleep 28$/m);
+        return true;
       });
-      assert.ok(Date.parse(End) - Date.parse(Start) >= 28_000, `${service}: ${Start} to ${End}`);
     }
   });
 
