@@ -40,6 +40,14 @@ test('the same seed gives the same events and log in a world with a cluster', as
   assert.deepEqual(await run(), first);
 });
 
+test('the leak check, whose length depends on the heap, does not change the reported events and time', async () => {
+  const run = async (checksLeaks: boolean) => {
+    const { events, simulatedMs } = await simulate({ seed: 2, lengthMs: hourMs, checksLeaks });
+    return { events, simulatedMs };
+  };
+  assert.deepEqual(await run(true), await run(false));
+});
+
 test('the leak check finds a leak of ten objects per token', async () => {
   const leaked: object[] = [];
   const leak = ({ checker }: World) => {

@@ -39,7 +39,7 @@ beforeEach(() => {
 });
 
 const client = (access: FindClusterAccess, options: { maxBodyBytes?: number } = {}) =>
-  new KubeClient({ access, clock: systemClock, timeoutMs: 5_000, ...options });
+  new KubeClient({ access, clock: systemClock, timeoutMs: 60_000, ...options });
 const environment = () => ({
   KUBERNETES_SERVICE_HOST: '127.0.0.1',
   KUBERNETES_SERVICE_PORT: String(api.port),

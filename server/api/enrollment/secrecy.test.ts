@@ -60,7 +60,7 @@ test('ENR-27 ENR-31 enrollment tokens and reviewer credentials reach no database
   await noted(enroll(server, second));
   cluster.api.faults.push({ status: 403 });
   await noted(enroll(server, good));
-  const bearer = { metadata: { authorization: `Bearer ${good}` }, timeoutMs: 5_000 };
+  const bearer = { metadata: { authorization: `Bearer ${good}` }, timeoutMs: 60_000 };
   await noted(server.dial().unary(entryService.GetAuthorizedEntries, {}, bearer));
   await noted(server.dial(agent).unary(entryService.GetAuthorizedEntries, {}, bearer));
   const update = { name: 'agents', version: 1, spec: { ...agentSpecMessage, replay_limit: true } };

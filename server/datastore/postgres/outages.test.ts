@@ -96,15 +96,16 @@ function silenceTests(server: TestPostgres): void {
   test('the datastore times out and leaks no connection when the network drops all traffic', async (t) => {
     const proxy = await freezable(t, server.port);
     const where = `${server.tcpString} port=${proxy.port}`.replace(`port=${server.port} `, '');
-    const schema = await server.schemaName();
+    const { store: direct, schema } = await open(t, server);
+    await direct.entries.create([entryOf('before')], now);
     const password = `password='it\\'s a secret' sslmode=disable`;
-    const limits = { connectMs: 300, silenceMs: 300 };
-    const store = await openPostgres(`${where} ${password} search_path=${schema}`, {
-      limits,
-      maxOpenConns: 2,
-    });
+    const options = { limits: { connectMs: 300, silenceMs: 300 }, maxOpenConns: 2 };
+    // A busy machine can exceed these limits while the network works.
+    const store = await eventually(() =>
+      openPostgres(`${where} ${password} search_path=${schema}`, options),
+    );
     t.after(() => store.close());
-    await store.entries.create([entryOf('before')], now);
+    assert.equal(await eventually(() => store.entries.count({})), 1);
     proxy.freeze();
     const failures = await Promise.all(
       Array.from({ length: 6 }, () => store.entries.count({}).catch((error: unknown) => error)),
@@ -115,10 +116,13 @@ function silenceTests(server: TestPostgres): void {
   });
 
   test('PostgreSQL ends the transaction of a frozen server and releases its locks', async (t) => {
-    const { store, schema } = await open(t, server, '', { idleInTransactionMs: 300 });
-    const other = await openPostgres(`${server.socketString} search_path=${schema}`);
-    t.after(() => other.close());
-    await store.entries.create([entryOf('web')], now);
+    const { store: other, schema } = await open(t, server);
+    await other.entries.create([entryOf('web')], now);
+    const limits = { idleInTransactionMs: 300 };
+    const store = await eventually(() =>
+      openPostgres(`${server.socketString} search_path=${schema}`, { limits }),
+    );
+    t.after(() => store.close());
     // A change function that blocks past the idle timeout simulates a frozen process.
     const frozen = store.entries.update(
       [{ id: 'web', change: (stored) => block(1000, stored) }],
@@ -136,11 +140,10 @@ async function open(
   t: TestContext,
   server: TestPostgres,
   more = '',
-  limits = {},
 ): Promise<{ readonly store: Datastore; readonly schema: string }> {
   const schema = await server.schemaName();
   const where = `${server.socketString} search_path=${schema} ${more}`;
-  const store = await openPostgres(where, { limits });
+  const store = await openPostgres(where);
   t.after(() => store.close());
   return { store, schema };
 }

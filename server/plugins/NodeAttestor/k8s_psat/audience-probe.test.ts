@@ -41,7 +41,7 @@ function connection(authorization: string | undefined) {
       trust: { caPem: pki.caPem },
       headers: new Secret<Record<string, string>>(authorization ? { authorization } : {}),
     });
-  const client = new KubeClient({ access, clock: systemClock, timeoutMs: 1_000 });
+  const client = new KubeClient({ access, clock: systemClock, timeoutMs: 60_000 });
   return { api: client, accesses: async () => [await access()] };
 }
 

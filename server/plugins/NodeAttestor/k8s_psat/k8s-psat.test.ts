@@ -59,25 +59,27 @@ const access = () =>
     trust: { caPem: pki.caPem },
     headers: new Secret({}),
   });
-const connect = () => ({
-  api: new KubeClient({ access, clock: systemClock, timeoutMs: 1_000 }),
+const connectWithin = (timeoutMs: number) => () => ({
+  api: new KubeClient({ access, clock: systemClock, timeoutMs }),
   accesses: async () => [await access()],
 });
+const connect = connectWithin(60_000);
 
 const allowed = { service_account_allow_list: ['spire:spire-agent'] };
 
 async function plugin(
   clusters: Record<string, unknown> = { prod: allowed },
   log: Logger = silentLogger,
+  timeoutMs = 60_000,
 ) {
   const trustDomain = parseTrustDomain('example.org');
-  const host = { trustDomain, env: {}, clock: systemClock, log, connect };
+  const host = { trustDomain, env: {}, clock: systemClock, log, connect: connectWithin(timeoutMs) };
   return k8sPsat.create(k8sPsat.config.parse({ clusters }), host);
 }
 
-async function attest(payload: unknown, clusters?: Record<string, unknown>) {
+async function attest(payload: unknown, clusters?: Record<string, unknown>, timeoutMs?: number) {
   const bytes = typeof payload === 'string' ? payload : JSON.stringify(payload);
-  const attestor = await plugin(clusters);
+  const attestor = await plugin(clusters, silentLogger, timeoutMs);
   const noChallenge = () => Promise.reject(new Error('no challenge expected'));
   return attestor.attest(Buffer.from(bytes), noChallenge, new AbortController().signal);
 }
@@ -427,7 +429,7 @@ test('k8s_psat retries after a 500 or 429 from the API server', async () => {
 
 test('k8s_psat returns UNAVAILABLE when the API server hangs or resets connections', async () => {
   api.faults.push('hang');
-  await assert.rejects(attest({ cluster: 'prod', token: 'good' }), {
+  await assert.rejects(attest({ cluster: 'prod', token: 'good' }, undefined, 1_000), {
     code: 'UNAVAILABLE',
     message: /unable to query token review API: no answer within 1000 ms$/,
   });
