@@ -26,9 +26,10 @@ export async function startTraffic({ cluster }: Deployment, url: string, perSeco
 
 /** Sends 50 requests a second through both sidecars of `manifests/example`. With `url`, it needs no API server. */
 export async function startExampleTraffic(sigil: Deployment, url?: string) {
-  for (const { nsexec } of sigil.cluster.nodes)
-    await promisify(execFile)(nsexec, ['bash', '-euc', favourExamplePods]);
-  return startTraffic(sigil, url ?? (await sigil.webUrl()), 50);
+  // Several clusters share the cores, and the others must not starve the traffic.
+  await setCpuWeight(sigil, 10_240);
+  const traffic = await startTraffic(sigil, url ?? (await sigil.webUrl()), 50);
+  return { stop: () => traffic.stop().finally(() => setCpuWeight(sigil, 1_024)) };
 }
 
 /** Asserts that no request failed. */
@@ -41,13 +42,10 @@ export function assertNoFailedRequests(report: LoadReport): void {
 }
 
 /**
- * Gives the example's pods the weight of a large CPU request. Several clusters share the cores, and with the example's own
- * requests, the pods that a test starts would starve the traffic.
+ * Sets the CPU weight of the cluster's nodes against everything else on the machine. A pod's own weight must stay as it is:
+ * the kubelet reports it as the pod's request, and the scheduler would preempt the pod.
  */
-const favourExamplePods = `shopt -s nullglob
-  for pod in /sys/fs/cgroup/cpu*/kubepods/burstable/pod*/; do
-    [ -e $pod/cpu.shares ] || continue
-    for pid in $(cat $pod/*/cgroup.procs </dev/null 2>/dev/null); do
-      if grep -qs /app/envoy.yaml /proc/$pid/cmdline; then echo 10240 >$pod/cpu.shares; fi
-    done
-  done`;
+async function setCpuWeight({ cluster }: Deployment, weight: number): Promise<void> {
+  const script = `echo ${weight} | tee /sys/fs/cgroup/cpu*/cpu.shares`;
+  for (const { nsexec } of cluster.nodes) await promisify(execFile)(nsexec, ['sh', '-c', script]);
+}
