@@ -253,6 +253,30 @@ except ConnectionResetError: call(port); print("passed", end="")`;
   ]);
 });
 
+test('a call from the source port of an unanswered sidecar connection still passes the sidecar', async () => {
+  const [client, server] = [await lab.addPod(), await lab.addPod('application')];
+  lab.table.change([rowOf(server.service, 7000, ['late'])]);
+  for (const one of [
+    await lab.inject(client, 'early', 'strict'),
+    await lab.inject(server, 'late', 'strict'),
+  ])
+    await one.started();
+  const call = async (port: string) => {
+    const script = `import socket
+s = socket.create_connection(("${server.service}", 7000), 20, ("", ${port})); s.send(b"x"); print(s.recv(1).decode(), end="")`;
+    return String(await buffer(client.spawn('python3', '-c', script).stdout));
+  };
+  // As kube-proxy does for a Service without endpoints. conntrack keeps the sidecar's attempts for 2 minutes.
+  shell(
+    `nft 'table ip no_endpoints { chain pre { type filter hook prerouting priority -200; ip daddr ${server.service} reject; }; }'`,
+  );
+  assert.equal(await call('0'), '');
+  shell('nft delete table ip no_endpoints');
+  const [, port = ''] =
+    /sport=(\d+) dport=7000 .*UNREPLIED/.exec(client.shell('cat /proc/net/nf_conntrack')) ?? [];
+  assert.equal(await call(port), 'x');
+});
+
 test('a nested container calls out of a strict pod, and a port that the pod publishes for it refuses plaintext', async () => {
   for (const mode of ['strict', 'permissive']) {
     const [pod, nested] = [await lab.addPod(), await lab.addPod('application')];

@@ -65,7 +65,15 @@ suite('the mesh of 0.2 on a kubeadm-like cluster', { skip, timeout: 1_200_000 },
       ...pair('store', { 'sigil/exclude-inbound-ports': '8080' }),
     );
     await sh('kubectl -n store rollout status deployments --timeout=300s');
-    url = `http://${await sh('kubectl -n store get service web -o jsonpath={.spec.clusterIP}')}:8080/call`;
+    const addressOf = (app: string) =>
+      sh(`kubectl -n store get service ${app} -o jsonpath={.spec.clusterIP}`);
+    url = `http://${await addressOf('web')}:8080/call`;
+    // web must not call before kube-proxy routes to orders. With the rules of 0.2, a call that takes the source port of an
+    // unanswered one bypasses the sidecar for the next 2 minutes.
+    const orders = await addressOf('orders');
+    await eventually('orders is routed', () =>
+      sh(`timeout 9 bash -c ': </dev/tcp/${orders}/8080'`),
+    );
     await untilCallsPass();
   });
   after(() => sigil.stop());
