@@ -181,7 +181,12 @@ test("kubeConfigAccess uses a plugin's client certificate and replaces it after 
 const badPlugins: readonly (readonly [name: string, exec: Fields, status: Fields, RegExp])[] = [
   [
     'is not installed',
-    { command: 'no-such-plugin', installHint: 'get it\nsomewhere' },
+    {
+      command: 'no-such-plugin',
+      installHint: 'get it\nsomewhere',
+      // An unreadable folder in the user's own PATH would make the error "permission denied".
+      env: [{ name: 'PATH', value: '/usr/bin' }],
+    },
     {},
     /exec plugin no-such-plugin cannot be run: no such file or directory \(get it\)$/,
   ],
