@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { buffer } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
@@ -266,14 +267,16 @@ test('a call from the source port of an unanswered sidecar connection still pass
 s = socket.create_connection(("${server.service}", 7000), 20, ("", ${port})); s.send(b"x"); print(s.recv(1).decode(), end="")`;
     return String(await buffer(client.spawn('python3', '-c', script).stdout));
   };
-  // As kube-proxy does for a Service without endpoints. conntrack keeps the sidecar's attempts for 2 minutes.
-  shell(
-    `nft 'table ip no_endpoints { chain pre { type filter hook prerouting priority -200; ip daddr ${server.service} reject; }; }'`,
-  );
+  // Reject calls as kube-proxy does for a Service without endpoints, and record their source ports. The pod's conntrack
+  // keeps the sidecar's attempts for 2 minutes.
+  shell(`nft 'table ip no_endpoints {
+    set ports { type inet_service; flags dynamic; }
+    chain pre { type filter hook prerouting priority -200; ip daddr ${server.service} add @ports { tcp sport } reject; }
+  }'`);
   assert.equal(await call('0'), '');
+  const rejected = execFileSync('nft', ['list set ip no_endpoints ports'], { encoding: 'utf8' });
+  const port = /elements = \{ (\d+)/.exec(rejected)?.[1] ?? assert.fail(rejected);
   shell('nft delete table ip no_endpoints');
-  const [, port = ''] =
-    /sport=(\d+) dport=7000 .*UNREPLIED/.exec(client.shell('cat /proc/net/nf_conntrack')) ?? [];
   assert.equal(await call(port), 'x');
 });
 
