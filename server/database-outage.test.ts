@@ -13,6 +13,7 @@ import { svidService } from '../common/rpc/services/svid.ts';
 import { createPrometheusMetrics } from '../common/telemetry/prometheus.ts';
 import { createCsr } from '../common/x509/csr.ts';
 import { generateKeyPair } from '../common/x509/keys.ts';
+import { eventually, PermanentFailure, when } from '../integration/harness/poll.ts';
 import { bindAgents, enroll, startFakeCluster } from '../testkit/server/enrolled-cluster.ts';
 import { withPostgres, type TestPostgres } from '../testkit/database/postgres.ts';
 import {
@@ -280,11 +281,13 @@ async function isReady({ server }: TestServer, wanted: boolean): Promise<boolean
   return states.every((state) => state.ready) === wanted;
 }
 
+/** An error of `holds` fails the test. */
 async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  for (let attempt = 0; !(await holds()); attempt++) {
-    assert.ok(attempt < 400, what);
-    await pause(50);
-  }
+  await eventually(what, () =>
+    holds().then(when, (cause: unknown) => {
+      throw new PermanentFailure(what, { cause });
+    }),
+  );
 }
 
 function recorder(): { lines: string[]; log: Logger } {

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test, type TestContext } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
 import type { Init } from '../common/rpc/contract.ts';
 import type { RpcChannel } from '../common/rpc/client/rpc-channel.ts';
 import { agentService } from '../common/rpc/services/agent.ts';
@@ -13,6 +12,7 @@ import { createCsr } from '../common/x509/csr.ts';
 import { generateKeyPair } from '../common/x509/keys.ts';
 import { spire } from '../proto/gen/spire-api.js';
 import type { Datastore } from './datastore/datastore.ts';
+import { eventually, when } from '../integration/harness/poll.ts';
 import { seededRandom } from '../testkit/random.ts';
 import { entryOf } from '../testkit/database/registration.ts';
 import {
@@ -91,7 +91,9 @@ test('five agents converge on the store after random writes by ten clients, even
   silenced.since = 1;
   await store().entries.create([storedEntry('unannounced')], 1);
   silenced.since = undefined;
-  await eventually(async () => (await idsOf(agent)).includes('unannounced'));
+  await eventually('the agent has the entry', async () =>
+    when((await idsOf(agent)).includes('unannounced')),
+  );
   await assertEqualToStore(agent, store());
 });
 
@@ -367,11 +369,4 @@ function shortRsaRequest(): Uint8Array {
   return execFileSync('openssl', [...args, '-subj', '/O=x', '-outform', 'DER'], {
     stdio: ['ignore', 'pipe', 'ignore'],
   });
-}
-
-async function eventually(holds: () => Promise<boolean>): Promise<void> {
-  for (let attempt = 0; !(await holds()); attempt++) {
-    assert.ok(attempt < 200, 'it did not happen in time');
-    await pause(20);
-  }
 }

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite, test, type TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { systemClock } from '../../common/clock/clock.ts';
 import { silentLogger } from '../../common/log/logger.ts';
 import { noMetrics, type Metrics } from '../../common/telemetry/metrics.ts';
@@ -311,16 +310,15 @@ suite('k8s_psat on a real API server', { skip: reasonToSkip(), timeout: 1_200_00
   });
 
   /** Polls, because the authorizer sees a change some milliseconds later. */
-  async function untilOutcome(token: string, wanted: RegExp): Promise<string> {
-    for (let attempt = 0; attempt < 100; attempt++) {
+  function untilOutcome(token: string, wanted: RegExp): Promise<string> {
+    return eventually(`the outcome is ${String(wanted)}`, async () => {
       const outcome = await attest(token).then(
         () => 'attested',
         (error: unknown) => String(error),
       );
-      if (wanted.test(outcome)) return outcome;
-      await sleep(50);
-    }
-    throw new Error(`never saw ${String(wanted)}`);
+      assert.match(outcome, wanted);
+      return outcome;
+    });
   }
 
   test('attestation fails with UNAVAILABLE while the API server is unreachable, and works again afterwards', async () => {

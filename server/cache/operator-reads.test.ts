@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test, type TestContext } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
 import { silentLogger, type Logger } from '../../common/log/logger.ts';
 import type { RpcChannel } from '../../common/rpc/client/rpc-channel.ts';
 import { RpcError } from '../../common/rpc/client/rpc-error.ts';
@@ -11,6 +10,7 @@ import { agentService } from '../../common/rpc/services/agent.ts';
 import { bundleService } from '../../common/rpc/services/bundle.ts';
 import { entryService } from '../../common/rpc/services/entry.ts';
 import { trustDomainService } from '../../common/rpc/services/trust-domain.ts';
+import { eventually, when } from '../../integration/harness/poll.ts';
 import { withPostgres } from '../../testkit/database/postgres.ts';
 import {
   attestWithToken,
@@ -83,7 +83,9 @@ async function assertReads(
   const { next_page_token: cacheToken } = await page(admin, '');
   await database.resume();
   state.isDown = false;
-  await eventually(async () => (await createEntry(admin, 'after')) === 0);
+  await eventually('the server writes again', async () =>
+    when((await createEntry(admin, 'after')) === 0),
+  );
   assert.ok((await page(admin, cacheToken)).entries.length > 0);
   const after = await everyRead(admin);
   assert.deepEqual(after.entries, [...before.entries, 'after'].sort());
@@ -187,14 +189,6 @@ async function refused(call: Promise<unknown>, reason: RegExp): Promise<void> {
     assert.match(error.message, reason);
     return true;
   });
-}
-
-async function eventually(holds: () => Promise<boolean>): Promise<void> {
-  for (let attempt = 0; ; attempt++) {
-    if (await holds().catch(() => false)) return;
-    assert.ok(attempt < 400, 'it did not happen in time');
-    await pause(50);
-  }
 }
 
 function recorder(): { lines: string[]; log: Logger } {

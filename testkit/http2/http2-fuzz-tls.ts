@@ -14,6 +14,7 @@ import {
   type FuzzReport,
 } from './http2-fuzz.ts';
 import { ping } from './http2-frames.ts';
+import { until } from '../fake-clock.ts';
 import { seededRandom } from '../random.ts';
 import { credentialsOf } from '../suites/transport-tls-parts.ts';
 import { createTestCa } from '../pki/test-ca.ts';
@@ -46,10 +47,8 @@ export async function fuzzTlsPort(sequences: number, seed: number): Promise<Fuzz
       }
     };
     await Promise.all(Array.from({ length: concurrency }, worker));
-    for (let tries = 0; port.running() > 0; tries++) {
-      assert.ok(tries < 500, 'a handler outlives its connection');
-      await systemClock.sleep(10);
-    }
+    // No handler may outlive its connection.
+    await until(() => port.running() === 0);
     return { ...report, calls: port.calls() };
   } finally {
     await port.close();

@@ -4,6 +4,7 @@ import { suite, test } from 'node:test';
 import { defaultLimits } from '../../common/rpc/limits.ts';
 import { RpcError } from '../../common/rpc/client/rpc-error.ts';
 import { serveUnary } from '../../common/rpc/serve.ts';
+import { eventually } from '../../integration/harness/poll.ts';
 import {
   ask,
   chat,
@@ -222,14 +223,7 @@ function hostilePeers(transport: TransportUnderTest): void {
       const third = await connectRaw(context, path);
       await waitForClose(third);
       one.destroy();
-      await assert.doesNotReject(async () => {
-        for (let attempt = 0; ; attempt++) {
-          const answer = await channel.unary(ask, ping, deadline).catch((error: unknown) => error);
-          if (answer instanceof Uint8Array) return;
-          if (attempt === 100) throw answer as Error;
-          await waitUntilStable(() => 0);
-        }
-      });
+      await eventually('another connection is served', () => channel.unary(ask, ping, deadline));
     });
   }
 

@@ -8,6 +8,7 @@ import { defaultLimits } from '../../common/rpc/limits.ts';
 import type { RpcChannel } from '../../common/rpc/client/rpc-channel.ts';
 import { RpcError } from '../../common/rpc/client/rpc-error.ts';
 import type { TlsCredentials } from '../../common/rpc/server/tls-listener.ts';
+import { eventually, when } from '../../integration/harness/poll.ts';
 import { createTestCa } from '../pki/test-ca.ts';
 import {
   ask,
@@ -173,10 +174,9 @@ function serverIdentity(transport: TransportUnderTest): void {
       const caught = await channel.unary(ask, ping, deadline).catch((error: unknown) => error);
       return (caught as RpcError).code;
     };
-    for (let code = await codes(), tries = 0; code !== 'UNAVAILABLE'; code = await codes()) {
-      assert.ok(tries++ < 200, code);
-      await systemClock.sleep(10);
-    }
+    await eventually('the error is UNAVAILABLE', async () =>
+      when((await codes()) === 'UNAVAILABLE'),
+    );
   });
 
   test('each handshake serves the current server certificate', async (context) => {

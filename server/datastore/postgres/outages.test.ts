@@ -4,6 +4,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { hasCode, messageWithCauses } from '../../../common/errors/spiffe-error.ts';
+import { eventually } from '../../../integration/harness/poll.ts';
 import {
   openPostgres,
   withPostgres,
@@ -44,7 +45,7 @@ function lossTests(server: TestPostgres): void {
       });
     }
     await server.resume();
-    await eventually(() => store.entries.create([entryOf('after')], now));
+    await eventually('a write succeeds', () => store.entries.create([entryOf('after')], now));
     assert.equal(await store.entries.count({}), 2);
   });
 
@@ -57,7 +58,7 @@ function lossTests(server: TestPostgres): void {
     t.after(() => other.close());
     await other.entries.create([entryOf('web')], now);
     await notified;
-    assert.equal((await eventually(() => store.changes.since(0, 9)))?.length, 1);
+    assert.equal((await eventually('a read succeeds', () => store.changes.since(0, 9))).length, 1);
   });
 
   for (const signal of ['SIGINT', 'SIGQUIT'] as const) {
@@ -84,7 +85,7 @@ function lossTests(server: TestPostgres): void {
       await assert.rejects(operation(), (error) => hasCode(error, 'STORAGE_UNAVAILABLE'));
     }
     await server.promote();
-    await eventually(() => store.entries.count({}));
+    await eventually('a read succeeds', () => store.entries.count({}));
     // The last commits may be missing, so a follower's cache may be wrong.
     assert.equal(await store.changes.since(1, 9), undefined);
     assert.equal(await store.changes.revision(), 1);
@@ -101,25 +102,25 @@ function silenceTests(server: TestPostgres): void {
     const password = `password='it\\'s a secret' sslmode=disable`;
     const options = { limits: { connectMs: 300, silenceMs: 300 }, maxOpenConns: 2 };
     // A busy machine can exceed these limits while the network works.
-    const store = await eventually(() =>
+    const store = await eventually('the store opens', () =>
       openPostgres(`${where} ${password} search_path=${schema}`, options),
     );
     t.after(() => store.close());
-    assert.equal(await eventually(() => store.entries.count({})), 1);
+    assert.equal(await eventually('a read succeeds', () => store.entries.count({})), 1);
     proxy.freeze();
     const failures = await Promise.all(
       Array.from({ length: 6 }, () => store.entries.count({}).catch((error: unknown) => error)),
     );
     for (const failure of failures) assert.ok(hasCode(failure, 'STORAGE_UNAVAILABLE'));
     proxy.thaw();
-    assert.equal(await eventually(() => store.entries.count({})), 1);
+    assert.equal(await eventually('a read succeeds', () => store.entries.count({})), 1);
   });
 
   test('PostgreSQL ends the transaction of a frozen server and releases its locks', async (t) => {
     const { store: other, schema } = await open(t, server);
     await other.entries.create([entryOf('web')], now);
     const limits = { idleInTransactionMs: 300 };
-    const store = await eventually(() =>
+    const store = await eventually('the store opens', () =>
       openPostgres(`${server.socketString} search_path=${schema}`, { limits }),
     );
     t.after(() => store.close());
@@ -198,7 +199,7 @@ async function assertConsistent(
   { answered, failed }: Written,
 ): Promise<void> {
   assert.ok(answered.length > 0 && failed > 0, `${answered.length} answered, ${failed} failed`);
-  await eventually(() => store.entries.create([entryOf('last')], now));
+  await eventually('a write succeeds', () => store.entries.create([entryOf('last')], now));
   for (let at = 0; at < answered.length; at += 400) {
     const ids = answered.slice(at, at + 400).flatMap((name) => [`a-${name}`, `b-${name}`]);
     assert.equal((await store.entries.findAll(ids)).length, ids.length);
@@ -209,17 +210,6 @@ async function assertConsistent(
   const log = `SELECT count(*) = max(revision) AND count(*) = count(DISTINCT key)
     AND count(*) = (SELECT count(*) FROM ${schema}.entries) FROM ${schema}.changes`;
   assert.equal(await server.sql(log), 't');
-}
-
-async function eventually<T>(work: () => Promise<T>): Promise<T> {
-  for (let attempt = 0; ; attempt++) {
-    try {
-      return await work();
-    } catch (error) {
-      if (attempt === 300) throw error;
-      await pause(20);
-    }
-  }
 }
 
 function block<T>(ms: number, value: T): T {
