@@ -42,7 +42,12 @@ test('the same seed gives the same events and log in a world with a cluster', as
 
 test('the leak check, whose length depends on the heap, does not change the reported events and time', async () => {
   const run = async (checksLeaks: boolean) => {
-    const { events, simulatedMs } = await simulate({ seed: 2, lengthMs: hourMs, checksLeaks });
+    const { events, simulatedMs, violation } = await simulate({
+      seed: 2,
+      lengthMs: hourMs,
+      checksLeaks,
+    });
+    assert.equal(violation, undefined);
     return { events, simulatedMs };
   };
   assert.deepEqual(await run(true), await run(false));
