@@ -17,7 +17,7 @@ import {
   writePreviousChart,
   writePreviousInstallation,
 } from './helm/previous-installation.ts';
-import { assertNoFailedRequests, startExampleTraffic } from './traffic.ts';
+import { underExampleTraffic } from './traffic.ts';
 
 const page = readPage('docs/helm.md');
 const [backUpOnce = '', restore = '', resume = ''] = page.commandsOf('Back up and restore');
@@ -56,24 +56,17 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
       kubectl -n sigil-example logs deployment/$app -c envoy --tail=20
     done`);
 
-  /**
-   * Runs `work` under traffic, and asserts that no request fails and no application pod is
-   * replaced. Returns a summary line.
-   */
-  async function underTraffic(work: () => Promise<void>): Promise<string> {
+  /** Runs `work` under traffic, and asserts that no request fails and no application pod is replaced. */
+  async function underTraffic(work: () => Promise<void>): Promise<void> {
     assert.deepEqual(await sigil.ask(), verifiedPeers);
     const applications = await podsOf('sigil-example', 'app');
-    const load = await startExampleTraffic(sigil);
-    let report;
     try {
-      await work();
-    } finally {
-      report = await load.stop();
+      await underExampleTraffic(sigil, work);
+    } catch (error) {
+      console.log(await errorCounters().catch(String));
+      throw error;
     }
-    if (report.failed > 0) console.log(await errorCounters());
-    assertNoFailedRequests(report);
     assert.deepEqual(await podsOf('sigil-example', 'app'), applications);
-    return `${report.requests} requests`;
   }
 
   /** Runs a command and asserts that it replaces the server and both agents. */
@@ -110,12 +103,12 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
     assert.match(output, /ok +an answer of the webhook/);
   });
 
-  test('restoring a backup recovers the CA and entries of a server that no longer starts, and no request fails', async (t) => {
+  test('restoring a backup recovers the CA and entries of a server that no longer starts, and no request fails', async () => {
     const bundle = await sigil.server('bundle', 'show');
     await sigil.registerNodes();
     await follow(backUp);
     assert.equal(await follow('stat -c %a "$BACKUP"'), '600\n');
-    const report = await underTraffic(async () => {
+    await underTraffic(async () => {
       await follow(`kubectl -n sigil exec sigil-server-0 -- sh -ec 'cd /var/lib/sigil; rm datastore.sqlite3*; echo lost >keys.json'
         kubectl -n sigil delete pod sigil-server-0`);
       await eventually('the server fails', async () => {
@@ -126,7 +119,6 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
       });
       await replaceAll(restore + resume);
     });
-    t.diagnostic(report);
     assert.equal(await sigil.server('bundle', 'show'), bundle);
     assert.match(await sigil.server('entry', 'show'), /example.org\/cluster\/main/);
   });
@@ -181,7 +173,7 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
   test(
     'an upgrade from the previous release, and the rollback over its database schema, keep the CA and lose no request',
     { skip: whyNoPrevious(previousChartCommit) ?? false },
-    async (t) => {
+    async () => {
       await removeAll();
       const chart = writePreviousChart(join(sigil.cluster.folder, 'previous-chart'));
       await follow(`helm install sigil ${chart} -n sigil --wait --timeout 10m
@@ -189,7 +181,7 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
         ${backUp}`);
       await sigil.apply('helm');
       const bundle = await sigil.server('bundle', 'show');
-      const report = await underTraffic(async () => {
+      await underTraffic(async () => {
         await replaceAll(
           'helm upgrade sigil manifests/chart -n sigil --set metrics.enabled=true,mesh.webhook.replicas=1 --wait',
         );
@@ -205,7 +197,6 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
           `REVISION=1\n${restore}${page.commandsOf('Upgrade and roll back').join('')}`,
         );
       });
-      t.diagnostic(report);
       assert.equal(await sigil.server('bundle', 'show'), bundle);
       // The current server would have migrated the schema.
       const manifest: unknown = JSON.parse(
@@ -224,7 +215,7 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
   test(
     'takes over a kustomize installation of the previous release and loses no request',
     { skip: whyNoPrevious() ?? false },
-    async (t) => {
+    async () => {
       await resetCluster();
       const folder = join(sigil.cluster.folder, 'previous');
       writePreviousInstallation(folder);
@@ -235,10 +226,8 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
       await follow('bash manifests/example/register.sh');
       await sigil.apply('helm');
       const bundle = await sigil.server('bundle', 'show');
-      t.diagnostic(
-        await underTraffic(() =>
-          replaceAll(`OVERLAY='${folder}'\n${page.commandsOf('From kustomize').join('')}`),
-        ),
+      await underTraffic(() =>
+        replaceAll(`OVERLAY='${folder}'\n${page.commandsOf('From kustomize').join('')}`),
       );
       assert.equal(await sigil.server('bundle', 'show'), bundle);
     },
@@ -285,13 +274,13 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
     await replaceAll(standAlone);
   }
 
-  test("Sigil's server takes over a real SPIRE, keeps its root and serves its agents, and no request fails", async (t) => {
+  test("Sigil's server takes over a real SPIRE, keeps its root and serves its agents, and no request fails", async () => {
     await resetCluster();
     await startSpire();
     const root = await follow(
       'kubectl -n spire exec spire-server-0 -- /spire/spire-server bundle show',
     );
-    const report = await underTraffic(async () => {
+    await underTraffic(async () => {
       await follow(commandsOf('Take over the server').join(''));
       assert.equal(await sigil.server('bundle', 'show'), root);
       // The next step restarts SPIRE's agents. They have no stored keys, so they attest to Sigil.
@@ -303,18 +292,16 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
       });
       await moveNodes();
     });
-    t.diagnostic(report);
     assert.equal(await sigil.server('bundle', 'show'), root);
   });
 
-  test('without a takeover, a cluster migrates from a real SPIRE node by node, and no request fails', async (t) => {
+  test('without a takeover, a cluster migrates from a real SPIRE node by node, and no request fails', async () => {
     await resetCluster();
     await startSpire();
-    const report = await underTraffic(async () => {
+    await underTraffic(async () => {
       await follow(commandsOf('Without a takeover').join(''));
       await moveNodes();
     });
-    t.diagnostic(report);
     await sigil.agent('healthcheck', '-socketPath', '/run/spire/agent-sockets/api.sock');
 
     // The next CA is Sigil's own root, and a new pod gets its socket and identity.

@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually, hangDeadlineMs, when } from '../harness/poll.ts';
+import { prerequisite } from '../harness/prerequisite.ts';
 import { spire } from '../spire/peers.ts';
 import { reasonToSkip } from './cluster/cluster.ts';
 import { Deployment } from './deployment.ts';
@@ -92,39 +93,43 @@ suite('enrollment profiles on a real node', { skip: reasonToSkip(), timeout: 1_2
     await sigil.kubectl('apply', '-k', folder);
   }
 
-  test('the Job stages the profile and shows the running image, and agents wait until the profile is bound', async () => {
-    await jobDone();
-    const report = await job('logs', 'job/sigil-profile');
-    const hex = await runningImage();
-    assert.match(report, new RegExp(`^Image digest +: \\w+:sha256:${hex}$`, 'm'));
-    assert.match(
-      report,
-      /^Cluster +: main$[^]*^Nothing was bound\. If that is what you approved: /m,
-    );
-    assert.match(await profile('show'), /^State +: staged$/m);
-    const checked = async () =>
-      sigil.server('enrollment', 'check', '-pod', `sigil/${await sigil.podOf('sigil', agents)}`);
-    const early = await checked();
-    assert.match(early, /would be enrolled by profile agents version 1 once that is bound\n/);
-    assert.match(
-      early,
-      new RegExp(`ENR-17 +image digest\\s+not bound yet; it is \\w+:sha256:${hex} now`),
-    );
-    assert.equal(early.match(/to do: /g)?.length, 1);
-    await refusedAfter('ENR_PROFILE_NOT_READY', replaceAgents);
-    await enrolledAfter(async () => {
-      const bound = await profile('bind', '-yes');
-      assert.match(bound, new RegExp(`Profile bound and in force[^]*: \\w+:sha256:${hex}\n`));
-      await replaceAgents();
-    });
-    assert.match(await sigil.server('agent', 'list'), /Found 1 attested agent:/);
-    assert.match(
-      await checked(),
-      /^Pod sigil\/\S+ would be enrolled by profile agents version 1\n/,
-    );
-  });
+  const profileIsBound = prerequisite(
+    'the Job stages the profile and shows the running image, and agents wait until the profile is bound',
+    async () => {
+      await jobDone();
+      const report = await job('logs', 'job/sigil-profile');
+      const hex = await runningImage();
+      assert.match(report, new RegExp(`^Image digest +: \\w+:sha256:${hex}$`, 'm'));
+      assert.match(
+        report,
+        /^Cluster +: main$[^]*^Nothing was bound\. If that is what you approved: /m,
+      );
+      assert.match(await profile('show'), /^State +: staged$/m);
+      const checked = async () =>
+        sigil.server('enrollment', 'check', '-pod', `sigil/${await sigil.podOf('sigil', agents)}`);
+      const early = await checked();
+      assert.match(early, /would be enrolled by profile agents version 1 once that is bound\n/);
+      assert.match(
+        early,
+        new RegExp(`ENR-17 +image digest\\s+not bound yet; it is \\w+:sha256:${hex} now`),
+      );
+      assert.equal(early.match(/to do: /g)?.length, 1);
+      await refusedAfter('ENR_PROFILE_NOT_READY', replaceAgents);
+      await enrolledAfter(async () => {
+        const bound = await profile('bind', '-yes');
+        assert.match(bound, new RegExp(`Profile bound and in force[^]*: \\w+:sha256:${hex}\n`));
+        await replaceAgents();
+      });
+      assert.match(await sigil.server('agent', 'list'), /Found 1 attested agent:/);
+      assert.match(
+        await checked(),
+        /^Pod sigil\/\S+ would be enrolled by profile agents version 1\n/,
+      );
+    },
+  );
 
-  test('the agent reports through the port of the overlay, and agent status shows it', async () => {
+  test('the agent reports through the port of the overlay, and agent status shows it', async (t) => {
+    await profileIsBound(t);
     const status = await eventually('a heartbeat', async () => {
       const text = await sigil.server('agent', 'status', '-output', 'json');
       const [agent] = (JSON.parse(text) as { agents: AgentStatus[] }).agents;
@@ -142,7 +147,8 @@ suite('enrollment profiles on a real node', { skip: reasonToSkip(), timeout: 1_2
     assert.match(found, /\n0 missing, 0 to look at, \d+ fine\.\n/);
   });
 
-  test('processes of the same user cannot read the memory of server or agent, and no signal opens the inspector', async () => {
+  test('processes of the same user cannot read the memory of server or agent, and no signal opens the inspector', async (t) => {
+    await profileIsBound(t);
     for (const [target, program] of [
       ['sigil-server-0', 'sigil-server run'],
       ['daemonset/sigil-agent', 'sigil-agent run'],
@@ -166,7 +172,8 @@ suite('enrollment profiles on a real node', { skip: reasonToSkip(), timeout: 1_2
     }
   });
 
-  test('ENR-19 a rolling update replaces the agent under the profile', async () => {
+  test('ENR-19 a rolling update replaces the agent under the profile', async (t) => {
+    await profileIsBound(t);
     const before = await sigil.podOf('sigil', agents);
     await enrolledAfter(() =>
       sigil.kubectl('-n', 'sigil', 'rollout', 'restart', 'daemonset/sigil-agent'),
@@ -174,7 +181,8 @@ suite('enrollment profiles on a real node', { skip: reasonToSkip(), timeout: 1_2
     assert.notEqual(await sigil.podOf('sigil', agents), before);
   });
 
-  test('ENR-19 a second agent on a node is refused until the first is gone', async () => {
+  test('ENR-19 a second agent on a node is refused until the first is gone', async (t) => {
+    await profileIsBound(t);
     const first = await sigil.podOf('sigil', agents);
     const surge = {
       updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
@@ -186,7 +194,8 @@ suite('enrollment profiles on a real node', { skip: reasonToSkip(), timeout: 1_2
     await enrolledAfter(() => sigil.kubectl('-n', 'sigil', 'delete', 'pod', first, '--wait=false'));
   });
 
-  test('ENR-17 an image is refused once its digest is removed, and accepted when it is added again', async () => {
+  test('ENR-17 an image is refused once its digest is removed, and accepted when it is added again', async (t) => {
+    await profileIsBound(t);
     const [, digest = ''] = /Image digest +: (\S+)/.exec(await profile('show')) ?? [];
     const other = `config:sha256:${'0'.repeat(64)}`;
     await refusedAfter('ENR_DIGEST_MISMATCH', () =>
@@ -198,7 +207,8 @@ suite('enrollment profiles on a real node', { skip: reasonToSkip(), timeout: 1_2
     });
   });
 
-  test('a real spire-agent enrolls under the profile', async () => {
+  test('a real spire-agent enrolls under the profile', async (t) => {
+    await profileIsBound(t);
     const folder = spire.agent[0]?.replace(/\/[^/]+$/, '') ?? '';
     const container = {
       name: 'sigil-agent',
@@ -222,7 +232,8 @@ suite('enrollment profiles on a real node', { skip: reasonToSkip(), timeout: 1_2
     });
   });
 
-  test('ENR-10 ENR-16 SA-1 a recreated DaemonSet and service account are refused until they are bound again', async () => {
+  test('ENR-10 ENR-16 SA-1 a recreated DaemonSet and service account are refused until they are bound again', async (t) => {
+    await profileIsBound(t);
     await refusedAfter('ENR_SA_UID_MISMATCH', async () => {
       await sigil.kubectl('-n', 'sigil', 'delete', 'daemonset/sigil-agent', 'sa/sigil-agent');
       await sigil.apply('overlay/hardened');

@@ -1,15 +1,15 @@
 /**
  * Runs on a node. Requests a URL at a constant rate, each time on a new connection.
- * Stops once stdin has closed and at least 100 requests were sent, then prints the results as JSON.
+ * Stops once stdin has closed and enough requests were sent, then prints the results as JSON.
  *
- * usage: load.ts URL REQUESTS_A_SECOND
+ * usage: load.ts URL REQUESTS_A_SECOND MIN_REQUESTS
  */
 import { get } from 'node:http';
 
 const url = String(process.argv[2]);
 const inFlight = new Set<Promise<void>>();
 const failures: string[] = [];
-const minRequests = 100;
+const minRequests = Number(process.argv[4]);
 let requests = 0;
 let slowestMs = 0;
 

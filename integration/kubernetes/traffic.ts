@@ -12,9 +12,14 @@ interface LoadReport {
   readonly failures: readonly string[];
 }
 
-/** Requests a URL from the first node until `stop`. */
-export async function startTraffic({ cluster }: Deployment, url: string, perSecond: number) {
-  const load = await spawnOn(cluster.node, 'load.ts', url, String(perSecond));
+/** Requests a URL from the first node until `stop`, and on until it has sent `minRequests`. */
+export async function startTraffic(
+  { cluster }: Deployment,
+  url: string,
+  perSecond: number,
+  minRequests = 100,
+) {
+  const load = await spawnOn(cluster.node, 'load.ts', url, String(perSecond), String(minRequests));
   const output = text(load.stdout);
   return {
     async stop() {
@@ -24,12 +29,29 @@ export async function startTraffic({ cluster }: Deployment, url: string, perSeco
   };
 }
 
-/** Sends 50 requests a second through both sidecars of `manifests/example`. With `url`, it needs no API server. */
-export async function startExampleTraffic(sigil: Deployment, url?: string) {
+/**
+ * Runs `work` while 50 requests a second pass both sidecars of `manifests/example`, and asserts that none fails. With `url`, it
+ * needs no API server.
+ */
+export async function underExampleTraffic(
+  sigil: Deployment,
+  work: () => Promise<void>,
+  { url, minRequests }: { readonly url?: string; readonly minRequests?: number } = {},
+): Promise<void> {
   // Several clusters share the cores, and the others must not starve the traffic.
   await setCpuWeight(sigil, 10_240);
-  const traffic = await startTraffic(sigil, url ?? (await sigil.webUrl()), 50);
-  return { stop: () => traffic.stop().finally(() => setCpuWeight(sigil, 1_024)) };
+  try {
+    const traffic = await startTraffic(sigil, url ?? (await sigil.webUrl()), 50, minRequests);
+    let report;
+    try {
+      await work();
+    } finally {
+      report = await traffic.stop();
+    }
+    assertNoFailedRequests(report);
+  } finally {
+    await setCpuWeight(sigil, 1_024);
+  }
 }
 
 /** Asserts that no request failed. */

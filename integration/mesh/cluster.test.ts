@@ -1,5 +1,4 @@
-// Tests the chart with default values, on two nodes with the real kube-proxy and CoreDNS. Each test
-// builds on the previous ones.
+// Tests the chart with default values, on two nodes with the real kube-proxy and CoreDNS.
 import assert from 'node:assert/strict';
 import { dirname } from 'node:path';
 import { after, afterEach, before, suite, test, type TestContext } from 'node:test';
@@ -8,6 +7,7 @@ import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
 import { Deployment } from '../kubernetes/deployment.ts';
 import { startTraffic } from '../kubernetes/traffic.ts';
 import { eventually, when } from '../harness/poll.ts';
+import { prerequisite } from '../harness/prerequisite.ts';
 import { followTutorial } from '../harness/tutorial.ts';
 import { readPage } from '../harness/page.ts';
 import {
@@ -131,23 +131,27 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
         );
     });
 
-    test('the commands that the chart prints prove mTLS between two ordinary applications', async () => {
-      const output = await sh(
-        /^ {2}kubectl create namespace(.+\n)+/m.exec(notes)?.[0] ?? assert.fail(notes),
-      );
-      assert.match(
-        output,
-        /ns\/shop\/sa\/web -> spiffe:\/\/example.org\/ns\/shop\/sa\/orders\n(.*\n)*Proved/,
-      );
-      await waitForMatch(() => sh('kubectl -n shop logs deployment/web'), /3 orders/);
-    });
+    const shopRuns = prerequisite(
+      'the commands that the chart prints prove mTLS between two ordinary applications',
+      async () => {
+        const output = await sh(
+          /^ {2}kubectl create namespace(.+\n)+/m.exec(notes)?.[0] ?? assert.fail(notes),
+        );
+        assert.match(
+          output,
+          /ns\/shop\/sa\/web -> spiffe:\/\/example.org\/ns\/shop\/sa\/orders\n(.*\n)*Proved/,
+        );
+        await waitForMatch(() => sh('kubectl -n shop logs deployment/web'), /3 orders/);
+      },
+    );
 
     test('the Kubernetes tutorial prints what its page shows', () =>
       followTutorial('kubernetes', 'Start two applications in the mesh', (commands) =>
         sh(commands.replaceAll('/tmp/', `${sigil.cluster.folder}/`)),
       ));
 
-    test('the policies that were suggested in Compose fit the same applications in the cluster', async () => {
+    test('the policies that were suggested in Compose fit the same applications in the cluster', async (t) => {
+      await shopRuns(t);
       const file = 'integration/compose/projects/orders/policies.yaml';
       await sh(`sed 's/mode: Audit/mode: Enforce/' ${file} | kubectl apply -f -`);
       const explain = (from: string, to: string) => () =>
@@ -163,35 +167,40 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
       await sh('kubectl delete namespace shop --wait=false');
     });
 
-    test('pods created before the namespace label are reported, and restarting them brings mTLS without a failed request', async (t) => {
-      for (const at of ['store', 'twin'])
-        await waitForMatch(
-          async () => sh(`curl -sSm 9 http://${await addressOf(at, 'web')}:8080/call`),
-          /answer/,
-        );
-      await underLoad(t, async () => {
-        await sh('kubectl label namespace store sigil/mesh=permissive');
-        await waitForEvent('store', /MeshNotInjected +pod\/orders.*restart it/);
-        assert.match(
-          await mesh('status -namespace store'),
-          /Pods: 2. With a sidecar: 0. Accepting plain clients: 2./,
-        );
-        const startMs = performance.now();
-        await roll('web orders');
-        const address = await sh(
-          'kubectl -n store get pod -l app=orders -o jsonpath={.items[0].status.podIP}',
-        );
-        await waitForMatch(
-          () => sh(`curl -s http://${address}:15021/metrics`),
-          /listener_ssl_handshake\S+ [1-9]/,
-        );
-        t.diagnostic(
-          `from the restart to mTLS: ${Math.round((performance.now() - startMs) / 1000)} s, of which the old pods linger for 10`,
-        );
-      });
-    });
+    const storeIsMeshed = prerequisite(
+      'pods created before the namespace label are reported, and restarting them brings mTLS without a failed request',
+      async (t) => {
+        for (const at of ['store', 'twin'])
+          await waitForMatch(
+            async () => sh(`curl -sSm 9 http://${await addressOf(at, 'web')}:8080/call`),
+            /answer/,
+          );
+        await underLoad(t, async () => {
+          await sh('kubectl label namespace store sigil/mesh=permissive');
+          await waitForEvent('store', /MeshNotInjected +pod\/orders.*restart it/);
+          assert.match(
+            await mesh('status -namespace store'),
+            /Pods: 2. With a sidecar: 0. Accepting plain clients: 2./,
+          );
+          const startMs = performance.now();
+          await roll('web orders');
+          const address = await sh(
+            'kubectl -n store get pod -l app=orders -o jsonpath={.items[0].status.podIP}',
+          );
+          await waitForMatch(
+            () => sh(`curl -s http://${address}:15021/metrics`),
+            /listener_ssl_handshake\S+ [1-9]/,
+          );
+          t.diagnostic(
+            `from the restart to mTLS: ${Math.round((performance.now() - startMs) / 1000)} s, of which the old pods linger for 10`,
+          );
+        });
+        assert.equal(await tryPod('store', {}), 'sigil-redirect sigil-proxy');
+      },
+    );
 
-    test("meshed traffic between nodes is TLS, while the unmeshed twin's is readable", async () => {
+    test("meshed traffic between nodes is TLS, while the unmeshed twin's is readable", async (t) => {
+      await storeIsMeshed(t);
       const capture = async (at: string) => {
         const [web, orders] = [
           await addressOf(at, 'web'),
@@ -211,31 +220,31 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
       assert.ok(plain.includes('answer to'));
     });
 
-    test('the CNI plugin serves baseline and restricted namespaces, and all kinds of probes pass a strict sidecar', async () => {
-      const probed = [
-        {
-          ...application,
-          ports: [{ name: 'http', containerPort: 8080 }],
-          startupProbe: { ...lenientProbe, grpc: { port: 9000 } },
-          readinessProbe: { ...lenientProbe, httpGet: { port: 'http', path: '/moved' } },
-        },
-        {
-          ...box('sleep 9999', 'second'),
-          startupProbe: { ...lenientProbe, exec: { command: ['true'] } },
-          readinessProbe: { ...lenientProbe, tcpSocket: { port: 7000 } },
-        },
-      ];
-      await apply(
-        ...workload('bank/ledger', probed),
-        ...workload('bank/peers', [box()], { replicas: 2 }),
-        ...['bank', 'base'].flatMap((at) => workload(`${at}/db`, [mariadb], { port: 3306 })),
-      );
-      for (const at of ['bank', 'base']) await ready(at, 'deployments,statefulsets');
-      assert.deepEqual(
-        [await tryPod('store', {}), await tryPod('base', {}), await tryPod('twin', {})],
-        ['sigil-redirect sigil-proxy', 'sigil-proxy', ''],
-      );
-    });
+    const bankRuns = prerequisite(
+      'the CNI plugin serves baseline and restricted namespaces, and all kinds of probes pass a strict sidecar',
+      async () => {
+        const probed = [
+          {
+            ...application,
+            ports: [{ name: 'http', containerPort: 8080 }],
+            startupProbe: { ...lenientProbe, grpc: { port: 9000 } },
+            readinessProbe: { ...lenientProbe, httpGet: { port: 'http', path: '/moved' } },
+          },
+          {
+            ...box('sleep 9999', 'second'),
+            startupProbe: { ...lenientProbe, exec: { command: ['true'] } },
+            readinessProbe: { ...lenientProbe, tcpSocket: { port: 7000 } },
+          },
+        ];
+        await apply(
+          ...workload('bank/ledger', probed),
+          ...workload('bank/peers', [box()], { replicas: 2 }),
+          ...['bank', 'base'].flatMap((at) => workload(`${at}/db`, [mariadb], { port: 3306 })),
+        );
+        for (const at of ['bank', 'base']) await ready(at, 'deployments,statefulsets');
+        assert.deepEqual([await tryPod('base', {}), await tryPod('twin', {})], ['sigil-proxy', '']);
+      },
+    );
 
     test('the kubelet judges redirected probes and unanswered hooks alike with and without the mesh', async () => {
       // The application of the first container answers for all.
@@ -268,7 +277,8 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
       }
     });
 
-    test('a strict pod refuses a plaintext client, and explain gives the reason', async () => {
+    test('a strict pod refuses a plaintext client, and explain gives the reason', async (t) => {
+      await bankRuns(t);
       await podIsReady('twin', 'stranger');
       await waitForMatch(() => get('bank', 'peers-0', 'ledger'), /answer/);
       assert.match(await get('twin', 'stranger', 'orders.store'), /answer/);
@@ -282,7 +292,8 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
       });
     });
 
-    test('the pods of a StatefulSet call each other and themselves by name, and a pod its own Service', async () => {
+    test('the pods of a StatefulSet call each other and themselves by name, and a pod its own Service', async (t) => {
+      await bankRuns(t);
       for (const pod of ['peers-0', 'peers-1'])
         await waitForMatch(() => get('bank', 'peers-0', `${pod}.peers`), new RegExp(pod));
       await prove('bank/peers-0', 'bank/peers-1');
@@ -290,6 +301,7 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
     });
 
     test('a running sidecar learns of a new Service and calls a strict pod through it', async (t) => {
+      await bankRuns(t);
       const metrics = `http://${await sigil.podOf('bank', 'app=peers', '.status.podIP')}:15021/metrics`;
       const ms =
         await sh(`updates() { curl -s ${metrics} | grep '^envoy_cluster_manager_cds_update_success'; }
@@ -299,7 +311,8 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
       await waitForMatch(() => get('bank', 'peers-0', 'books'), /answer/);
     });
 
-    test('MariaDB, a server-first protocol, accepts mTLS in both modes and plaintext only in permissive mode', async () => {
+    test('MariaDB, a server-first protocol, accepts mTLS in both modes and plaintext only in permissive mode', async (t) => {
+      await bankRuns(t);
       const query = (from: string, at: string) =>
         sh(`kubectl -n ${from} -- mariadb --skip-ssl -h db.${at} -sNe 'select 6*7'`);
       await waitForMatch(() => query('base exec deployment/db', 'bank'), /42/);
@@ -310,7 +323,8 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
       await prove('bank/db', 'base/db');
     });
 
-    test('a pod with another identity behind the address of a Service is refused', async () => {
+    test('a pod with another identity behind the address of a Service is refused', async (t) => {
+      await bankRuns(t);
       const never = { ...box(), readinessProbe: { ...lenientProbe, exec: { command: ['false'] } } };
       await apply(...workload('bank/decoy', [never]), {
         ...object('EndpointSlice', 'bank/forged', undefined, {
@@ -332,7 +346,8 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
       );
     });
 
-    test('a Job completes, and its own init container reaches a strict Service', async () => {
+    test('a Job completes, and its own init container reaches a strict Service', async (t) => {
+      await bankRuns(t);
       const initContainers = [box('wget -qO- http://ledger:8080/init', 'first')];
       await apply(
         object('Job', 'bank/once', {
@@ -344,7 +359,8 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
       assert.equal(await sh('kubectl -n bank logs job/once -c first'), 'answer to /init\n');
     });
 
-    test("kubectl's output and an event explain why a pod is refused or not injected", async () => {
+    test("kubectl's output and an event explain why a pod is refused or not injected", async (t) => {
+      await storeIsMeshed(t);
       assert.match(await tryPod('store', { hostNetwork: true }), /^Warning: .*hostNetwork.*\n$/);
       assert.match(
         await tryPod('store', {}, { annotations: { 'sigil/exclude-inbound-ports': 'http' } }),
@@ -359,7 +375,8 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
       await sh('kubectl -n store delete deployment/imposter pod/host --wait=false');
     });
 
-    test('a webhook outage blocks only labelled namespaces, k8s check reports it, and the webhook returns with its CA', async () => {
+    test('a webhook outage blocks only labelled namespaces, k8s check reports it, and the webhook returns with its CA', async (t) => {
+      await storeIsMeshed(t);
       const check = () =>
         sigil.server('k8s', 'check', '-config', '/etc/sigil/server.conf', '-expandEnv');
       const ca = () => sh('kubectl -n sigil get secret sigil-webhook -o jsonpath={.data}');
@@ -384,46 +401,52 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
       assert.equal(await ca(), kept);
     });
 
-    test('a pod without redirect rules does not start; without an agent a permissive pod starts, and a strict one waits with an event', async () => {
-      const placeAgents = (selector: string) =>
-        sh(
-          `kubectl -n sigil patch daemonset sigil-agent -p '{"spec":{"template":{"spec":{"nodeSelector":${selector}}},"updateStrategy":{"type":"OnDelete"}}}'`,
+    const hasStuckPod = prerequisite(
+      'a pod without redirect rules does not start; without an agent a permissive pod starts, and a strict one waits with an event',
+      async (t) => {
+        await bankRuns(t);
+        const placeAgents = (selector: string) =>
+          sh(
+            `kubectl -n sigil patch daemonset sigil-agent -p '{"spec":{"template":{"spec":{"nodeSelector":${selector}}},"updateStrategy":{"type":"OnDelete"}}}'`,
+          );
+        const agent = await sh(
+          'kubectl -n sigil get pod -o name -l app.kubernetes.io/name=sigil-agent --field-selector spec.nodeName=n2',
         );
-      const agent = await sh(
-        'kubectl -n sigil get pod -o name -l app.kubernetes.io/name=sigil-agent --field-selector spec.nodeName=n2',
-      );
-      // On n1 the runtime now uses a configuration into which nothing can be chained.
-      await sh(
-        `cd /etc/cni/net.d; jq '{cniVersion, name} + .plugins[0]' 10-bridge.conflist >bare; mv bare 00-bare.conf`,
-      );
-      await placeAgents('{"kubernetes.io/hostname":"n1"}');
-      try {
-        await sh(`kubectl -n sigil wait --timeout=200s --for=delete ${agent}`);
-        const places = { 'base/early': 'n2', 'bank/early': 'n2', 'bank/bare': 'n1' };
-        await apply(
-          ...Object.entries(places).map(([key, nodeName]) =>
-            object('Pod', key, podSpec([box()], { nodeName })),
-          ),
-          ...workload('bank/stuck', [box()], { pod: { nodeName: 'n1' } }),
+        // On n1 the runtime now uses a configuration into which nothing can be chained.
+        await sh(
+          `cd /etc/cni/net.d; jq '{cniVersion, name} + .plugins[0]' 10-bridge.conflist >bare; mv bare 00-bare.conf`,
         );
-        await podIsReady('base', 'early');
-        assert.match(await get('base', 'early', 'orders.twin'), /answer/);
-        await waitForEvent('bank', /MeshWaiting +pod\/early .*the agent of node n2/);
-        await waitForEvent('bank', /MeshWaiting +pod\/bare .*the rules are missing/);
-        await waitForEvent('bank', /MeshWaiting +pod\/stuck-.*the rules are missing/);
-        assert.deepEqual(
-          [await phaseOf('bank', 'early'), await phaseOf('bank', 'bare')],
-          ['Pending', 'Pending'],
-        );
-      } finally {
-        await sh('rm /etc/cni/net.d/00-bare.conf; kubectl -n bank delete pod bare --wait=false');
-        await placeAgents('null');
-      }
-      await podIsReady('bank', 'early');
-      await waitForMatch(() => get('base', 'early', 'ledger.bank'), /answer/);
-    });
+        await placeAgents('{"kubernetes.io/hostname":"n1"}');
+        try {
+          await sh(`kubectl -n sigil wait --timeout=200s --for=delete ${agent}`);
+          const places = { 'base/early': 'n2', 'bank/early': 'n2', 'bank/bare': 'n1' };
+          await apply(
+            ...Object.entries(places).map(([key, nodeName]) =>
+              object('Pod', key, podSpec([box()], { nodeName })),
+            ),
+            ...workload('bank/stuck', [box()], { pod: { nodeName: 'n1' } }),
+          );
+          await podIsReady('base', 'early');
+          assert.match(await get('base', 'early', 'orders.twin'), /answer/);
+          await waitForEvent('bank', /MeshWaiting +pod\/early .*the agent of node n2/);
+          await waitForEvent('bank', /MeshWaiting +pod\/bare .*the rules are missing/);
+          await waitForEvent('bank', /MeshWaiting +pod\/stuck-.*the rules are missing/);
+          assert.deepEqual(
+            [await phaseOf('bank', 'early'), await phaseOf('bank', 'bare')],
+            ['Pending', 'Pending'],
+          );
+        } finally {
+          await sh('rm /etc/cni/net.d/00-bare.conf; kubectl -n bank delete pod bare --wait=false');
+          await placeAgents('null');
+        }
+        await podIsReady('bank', 'early');
+        await waitForMatch(() => get('base', 'early', 'ledger.bank'), /answer/);
+      },
+    );
 
     test('no request fails while the CA is replaced and revoked, both applications roll, and 50 pods start and stop', async (t) => {
+      await storeIsMeshed(t);
+      await bankRuns(t);
       const adminOf = (app: string) => (path: string) =>
         sh(`kubectl -n store exec deployment/${app} -- node -e '
         http.get({ socketPath: "\\0sigil-proxy", path: "${path}" }, (answer) => answer.pipe(process.stdout))'`);
@@ -459,7 +482,8 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
     });
 
     // It comes this late because the server waits for minutes before it evicts a pod.
-    test("a Deployment's pod that missed the CNI plugin is replaced, and k8s check finds both nodes chained again", async () => {
+    test("a Deployment's pod that missed the CNI plugin is replaced, and k8s check finds both nodes chained again", async (t) => {
+      await hasStuckPod(t);
       await ready('bank', 'deployment/stuck');
       await waitForEvent('bank', /MeshReplaced +pod\/stuck-.*not chained on node n1/);
       assert.match(
@@ -469,6 +493,8 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
     });
 
     test('without the server calls continue, a new pod of a known account starts, and identities last for hours', async (t) => {
+      await storeIsMeshed(t);
+      await bankRuns(t);
       await underLoad(t, async () => {
         await sh('kubectl -n sigil scale statefulset sigil-server --replicas=0');
         try {

@@ -1,5 +1,5 @@
 // Tests virtual machines and further clusters, with real servers, agents, Envoys and systemd. Each cluster consists of one machine,
-// and they call each other through a TCP load balancer. Each test builds on the previous ones.
+// and they call each other through a TCP load balancer.
 //
 //   machine  trust domain  cluster  accepts federated callers
 //   web      east.test     shop     yes
@@ -18,6 +18,7 @@ import { envoyBinary } from '../../testkit/envoy/envoy-binary.ts';
 import { issueWithUris } from '../../testkit/pki/any-uris.ts';
 import { createTestCa } from '../../testkit/pki/test-ca.ts';
 import { eventually, when } from '../harness/poll.ts';
+import { prerequisite } from '../harness/prerequisite.ts';
 import { startServer, type RunningServer } from '../harness/server.ts';
 import { Workspace } from '../harness/workspace.ts';
 import { connect } from './lab-network.ts';
@@ -257,22 +258,26 @@ test('mesh install changes nothing when a prerequisite is missing, and sets no r
   assert.equal(await vm.shell('nft list tables'), '');
 });
 
-test('mesh install closes the named ports to plaintext, and leaves other ports and open connections alone', async () => {
-  await configureAgent(web, east);
-  const sessions = [22, 7000].map((port) => connect(orders, web.address, port));
-  for (const say of sessions) assert.equal(await say('before'), 'before');
-  await Promise.all([web, report, orders].map(({ vm, workload }) => vm.join(workload)));
-  for (const say of sessions) assert.equal(await say('after'), 'after');
-  assert.equal(await orders.vm.get(web.address, 8080), 'failed');
-  assert.equal(await connect(orders, web.address, 3306)(), 'greeting');
-  await waitForOutput(
-    east,
-    'mesh status -cluster shop',
-    /ports 1-7099,7101-8079,8081-9089,9091-65535/,
-  );
-});
+const isInstalled = prerequisite(
+  'mesh install closes the named ports to plaintext, and leaves other ports and open connections alone',
+  async () => {
+    await configureAgent(web, east);
+    const sessions = [22, 7000].map((port) => connect(orders, web.address, port));
+    for (const say of sessions) assert.equal(await say('before'), 'before');
+    await Promise.all([web, report, orders].map(({ vm, workload }) => vm.join(workload)));
+    for (const say of sessions) assert.equal(await say('after'), 'after');
+    assert.equal(await orders.vm.get(web.address, 8080), 'failed');
+    assert.equal(await connect(orders, web.address, 3306)(), 'greeting');
+    await waitForOutput(
+      east,
+      'mesh status -cluster shop',
+      /ports 1-7099,7101-8079,8081-9089,9091-65535/,
+    );
+  },
+);
 
-test('a second cluster of the trust domain calls through the load balancer, also a permissive port', async () => {
+test('a second cluster of the trust domain calls through the load balancer, also a permissive port', async (t) => {
+  await isInstalled(t);
   await waitFor(report, at.web, /answer/);
   await waitFor(report, at.webHttp, /answer/);
   assert.match(await call(web, at.report), /answer/);
@@ -283,7 +288,8 @@ test('a second cluster of the trust domain calls through the load balancer, also
   );
 });
 
-test('a workload without a policy denies a federated caller, on TCP and HTTP ports', async () => {
+test('a workload without a policy denies a federated caller, on TCP and HTTP ports', async (t) => {
+  await isInstalled(t);
   await waitFor(orders, at.webHttp, /no policy lets spiffe:\/\/west.test/);
   assert.equal(await call(orders, at.web), 'failed');
   await waitForOutput(
@@ -293,45 +299,58 @@ test('a workload without a policy denies a federated caller, on TCP and HTTP por
   );
 });
 
-test('a policy admits the federated caller that it names, unless the workload lacks the annotation', async () => {
-  report.allow(ids.orders);
-  web.allow(ids.orders, ids.third);
-  orders.allow(ids.web);
-  await waitFor(orders, at.web, /answer/);
-  await waitFor(orders, at.webHttp, /answer/);
-  await waitFor(web, at.orders, /answer/);
-  await waitFor(web, at.report, /failed/);
-  assert.deepEqual(
-    [await call(report, at.web), await call(orders, at.report)],
-    ['failed', 'failed'],
-  );
-});
+const hasPolicies = prerequisite(
+  'a policy admits the federated caller that it names, unless the workload lacks the annotation',
+  async (t) => {
+    await isInstalled(t);
+    report.allow(ids.orders);
+    web.allow(ids.orders, ids.third);
+    orders.allow(ids.web);
+    await waitFor(orders, at.web, /answer/);
+    await waitFor(orders, at.webHttp, /answer/);
+    await waitFor(web, at.orders, /answer/);
+    await waitFor(web, at.report, /failed/);
+    assert.deepEqual(
+      [await call(report, at.web), await call(orders, at.report)],
+      ['failed', 'failed'],
+    );
+  },
+);
 
-test('a missing bundle fails only the calls that need it, and they work once it arrives', async (t) => {
-  for (const [port, id] of [
-    [at.third, ids.third],
-    [at.impostor, ids.orders],
-  ] as const) {
-    const server = createTlsServer(await signedByThird(id), (socket) => {
-      socket
-        .on('error', () => undefined)
-        .once('data', () => socket.end('HTTP/1.0 200 OK\r\n\r\nthird'));
-    }).listen(port);
-    t.after(() => server.close());
-  }
-  assert.equal(await web.vm.get(node, at.third), 'failed');
-  assert.equal(await callWebAs(8080, ids.third), '');
-  const path = workspace.path('third.pem');
-  writeFileSync(path, certificatesToPem([thirdCa.rootDer]));
-  await east.json('bundle', 'set', '-id', 'spiffe://third.test', '-path', path);
-  await web.vm.waitForAnswer(node, at.third, /third/);
-  await eventually('web accepts third.test', async () =>
-    when((await callWebAs(8080, ids.third)).includes('answer')),
-  );
-  assert.equal(await web.vm.get(node, at.impostor), 'failed', 'it answered for an ID of west.test');
-});
+const hasThirdBundle = prerequisite(
+  'a missing bundle fails only the calls that need it, and they work once it arrives',
+  async (t) => {
+    await hasPolicies(t);
+    for (const [port, id] of [
+      [at.third, ids.third],
+      [at.impostor, ids.orders],
+    ] as const) {
+      const server = createTlsServer(await signedByThird(id), (socket) => {
+        socket
+          .on('error', () => undefined)
+          .once('data', () => socket.end('HTTP/1.0 200 OK\r\n\r\nthird'));
+      }).listen(port);
+      t.after(() => server.close());
+    }
+    assert.equal(await web.vm.get(node, at.third), 'failed');
+    assert.equal(await callWebAs(8080, ids.third), '');
+    const path = workspace.path('third.pem');
+    writeFileSync(path, certificatesToPem([thirdCa.rootDer]));
+    await east.json('bundle', 'set', '-id', 'spiffe://third.test', '-path', path);
+    await web.vm.waitForAnswer(node, at.third, /third/);
+    await eventually('web accepts third.test', async () =>
+      when((await callWebAs(8080, ids.third)).includes('answer')),
+    );
+    assert.equal(
+      await web.vm.get(node, at.impostor),
+      'failed',
+      'it answered for an ID of west.test',
+    );
+  },
+);
 
-test('a federated CA cannot speak for another trust domain, or reach a port that the policy does not name', async () => {
+test('a federated CA cannot speak for another trust domain, or reach a port that the policy does not name', async (t) => {
+  await hasThirdBundle(t);
   web.allow(ids.orders, ids.third, ids.report);
   await waitFor(report, at.web, /answer/);
   for (const port of [8080, 9090]) {
@@ -345,6 +364,7 @@ test('a federated CA cannot speak for another trust domain, or reach a port that
 });
 
 test('no request fails in either direction while each trust domain replaces and revokes its CA', async (t) => {
+  await hasPolicies(t);
   const stops = [
     await web.vm.startLoad(`http://${balancer.address}:${at.orders}/`),
     await orders.vm.startLoad(`http://${balancer.address}:${at.web}/`),
@@ -385,13 +405,15 @@ test('no request fails in either direction while each trust domain replaces and 
   assert.match((await call(web, at.orders)) + (await call(orders, at.web)), /answer[^]*answer/);
 });
 
-test('removing the last policy denies the federated caller again', async () => {
+test('removing the last policy denies the federated caller again', async (t) => {
+  await hasPolicies(t);
   web.allow();
   await waitFor(orders, at.web, /failed/);
   assert.match(await call(report, at.web), /answer/);
 });
 
-test('a second mesh install keeps the sidecar, and the rules return after the firewall was reloaded', async () => {
+test('a second mesh install keeps the sidecar, and the rules return after the firewall was reloaded', async (t) => {
+  await isInstalled(t);
   const { vm, workload } = web;
   const state = () => vm.shell('systemctl show -p MainPID sigil-mesh-sidecar; nft list tables');
   const first = await state();
@@ -408,7 +430,8 @@ test('a second mesh install keeps the sidecar, and the rules return after the fi
   }
 });
 
-test('without the sidecar the named ports stay closed, while SSH, other networks and the agent keep working', async () => {
+test('without the sidecar the named ports stay closed, while SSH, other networks and the agent keep working', async (t) => {
+  await isInstalled(t);
   const { vm } = web;
   const tables = () => vm.log.split('The mesh table is complete').length;
   await vm.shell('systemctl stop sigil-mesh-sidecar');
@@ -422,13 +445,15 @@ test('without the sidecar the named ports stay closed, while SSH, other networks
   assert.equal(await orders.vm.get(web.address, 8080), 'failed');
 });
 
-test('the enabled units start everything at a boot', async () => {
+test('the enabled units start everything at a boot', async (t) => {
+  await isInstalled(t);
   await web.vm.shell(`systemctl stop 'sigil-mesh-*' multi-user.target; test -z "$(nft list tables)"
     systemctl start multi-user.target`);
   await waitFor(report, at.web, /answer/);
 });
 
-test('mesh uninstall removes rules, units and files, and can be repeated', async () => {
+test('mesh uninstall removes rules, units and files, and can be repeated', async (t) => {
+  await isInstalled(t);
   await web.vm.uninstall();
   await web.vm.uninstall();
   assert.equal(await traces(web), '');

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { helmPath } from '../../scripts/chart/render.ts';
 import { eventually } from '../harness/poll.ts';
+import { prerequisite } from '../harness/prerequisite.ts';
 import { sigilPrograms } from '../harness/programs.ts';
 import { RunningServer } from '../harness/server.ts';
 import { Workspace } from '../harness/workspace.ts';
@@ -24,7 +25,7 @@ const reportOf = (labels: object) =>
     { labels },
   );
 
-/** Defines the tests of callers outside the cluster, for a suite that has installed the chart. Each builds on the previous one. */
+/** Defines the tests of callers outside the cluster, for a suite that has installed the chart. */
 export function testOutsideCallers(deployment: () => Deployment): void {
   const workspace = new Workspace();
   let report: VirtualMachine;
@@ -102,71 +103,81 @@ export function testOutsideCallers(deployment: () => Deployment): void {
 
   after(() => workspace.dispose());
 
-  void test('outside: a virtual machine calls a Service and is called through one, under policies', async () => {
-    const machine = reportOf({ app: 'report' });
-    await deployment().cluster.apply(
-      ...namespace('edge', 'privileged', 'strict'),
-      ...workload('edge/api', [box()], {
-        // The machines route through this node.
-        pod: { nodeSelector: { 'kubernetes.io/hostname': 'n1' } },
-        annotations: { 'sigil/federated-callers': 'true' },
-      }),
-      object('Service', 'edge/api-public', {
-        type: 'NodePort',
-        selector: { app: 'api' },
-        ports: [{ port: 8080, nodePort }],
-      }),
-      object('ServiceAccount', 'edge/report'),
-      object('Service', 'edge/report', { ports: [{ port: 8080 }] }),
-      {
-        ...object('EndpointSlice', 'edge/report', undefined, {
-          labels: { 'kubernetes.io/service-name': 'report' },
+  const machineHasJoined = prerequisite(
+    'outside: a virtual machine calls a Service and is called through one, under policies',
+    async () => {
+      const machine = reportOf({ app: 'report' });
+      await deployment().cluster.apply(
+        ...namespace('edge', 'privileged', 'strict'),
+        ...workload('edge/api', [box()], {
+          // The machines route through this node.
+          pod: { nodeSelector: { 'kubernetes.io/hostname': 'n1' } },
+          annotations: { 'sigil/federated-callers': 'true' },
         }),
-        apiVersion: 'discovery.k8s.io/v1',
-        addressType: 'IPv4',
-        ports: [{ port: 8080 }],
-        endpoints: [{ addresses: [addresses.report] }],
-      },
-    );
-    await allow('api', { serviceAccount: 'report' });
-    await allow('report', { serviceAccount: 'api' });
-    await upgrade(machine);
-    report = await addMachine('report');
-    await report.shell(`'${process.execPath}' integration/mesh/application.ts >/dev/null 2>&1 &`);
-    report.configureAgent({
-      trustDomain: 'example.org',
-      server: [addresses.node, await nodePortOf('sigil', 'sigil-server')],
-      bundlePem: await server('bundle show'),
-      joinToken: (await server(`token generate -spiffeID ${machine.spec.agent}`)).trim(),
-    });
-    await report.join(machine);
-    clusterIp = await sh('kubectl -n edge get service api -o jsonpath={.spec.clusterIP}');
-    await report.waitForAnswer(clusterIp, 8080, /^api-/);
-    await waitForMatch(callReport, /answer/);
-    const explain = () => server('mesh explain -from edge/api -to edge/report');
-    await waitForMatch(explain, /edge\/external:report:8080: mtls \(TLS/);
-    await allow('report', { serviceAccount: 'job' });
-    await waitForMatch(callReport, /failed/);
-    assert.match(await explain(), /Service edge\/report at .*\n {2}denied/);
-  });
+        object('Service', 'edge/api-public', {
+          type: 'NodePort',
+          selector: { app: 'api' },
+          ports: [{ port: 8080, nodePort }],
+        }),
+        object('ServiceAccount', 'edge/report'),
+        object('Service', 'edge/report', { ports: [{ port: 8080 }] }),
+        {
+          ...object('EndpointSlice', 'edge/report', undefined, {
+            labels: { 'kubernetes.io/service-name': 'report' },
+          }),
+          apiVersion: 'discovery.k8s.io/v1',
+          addressType: 'IPv4',
+          ports: [{ port: 8080 }],
+          endpoints: [{ addresses: [addresses.report] }],
+        },
+      );
+      await allow('api', { serviceAccount: 'report' });
+      await allow('report', { serviceAccount: 'api' });
+      await upgrade(machine);
+      report = await addMachine('report');
+      await report.shell(`'${process.execPath}' integration/mesh/application.ts >/dev/null 2>&1 &`);
+      report.configureAgent({
+        trustDomain: 'example.org',
+        server: [addresses.node, await nodePortOf('sigil', 'sigil-server')],
+        bundlePem: await server('bundle show'),
+        joinToken: (await server(`token generate -spiffeID ${machine.spec.agent}`)).trim(),
+      });
+      await report.join(machine);
+      clusterIp = await sh('kubectl -n edge get service api -o jsonpath={.spec.clusterIP}');
+      await report.waitForAnswer(clusterIp, 8080, /^api-/);
+      await waitForMatch(callReport, /answer/);
+      const explain = () => server('mesh explain -from edge/api -to edge/report');
+      await waitForMatch(explain, /edge\/external:report:8080: mtls \(TLS/);
+      await allow('report', { serviceAccount: 'job' });
+      await waitForMatch(callReport, /failed/);
+      assert.match(await explain(), /Service edge\/report at .*\n {2}denied/);
+    },
+  );
 
-  void test('outside: a changed MeshWorkload applies without a restart of the server', async () => {
-    const uid = () => sh('kubectl -n sigil get pod sigil-server-0 -o jsonpath={.metadata.uid}');
-    const first = await uid();
-    // No policy selects it any more.
-    await upgrade(reportOf({ app: 'renamed' }));
-    await waitForMatch(callReport, /answer/);
-    assert.equal(await uid(), first);
-  });
+  const machineHasNoPolicy = prerequisite(
+    'outside: a changed MeshWorkload applies without a restart of the server',
+    async (t) => {
+      await machineHasJoined(t);
+      const uid = () => sh('kubectl -n sigil get pod sigil-server-0 -o jsonpath={.metadata.uid}');
+      const first = await uid();
+      // No policy selects it any more.
+      await upgrade(reportOf({ app: 'renamed' }));
+      await waitForMatch(callReport, /answer/);
+      assert.equal(await uid(), first);
+    },
+  );
 
-  void test('outside: a caller of a federated trust domain reaches a node port once a policy names it', async () => {
-    partner = await addMachine('partner');
-    const machine = machineWorkload('partner.test', 'far/partner', {
-      networks: [`${addresses.node}/32`],
-    });
-    mkdirSync(workspace.path('far'));
-    writeFileSync(workspace.path('far', 'partner.json'), JSON.stringify(machine));
-    const registration = `registration { cluster "far" {
+  const partnerHasJoined = prerequisite(
+    'outside: a caller of a federated trust domain reaches a node port once a policy names it',
+    async (t) => {
+      await machineHasJoined(t);
+      partner = await addMachine('partner');
+      const machine = machineWorkload('partner.test', 'far/partner', {
+        networks: [`${addresses.node}/32`],
+      });
+      mkdirSync(workspace.path('far'));
+      writeFileSync(workspace.path('far', 'partner.json'), JSON.stringify(machine));
+      const registration = `registration { cluster "far" {
       kubernetes = false
       federates_with = ["example.org"]
       mesh {
@@ -174,37 +185,40 @@ export function testOutsideCallers(deployment: () => Deployment): void {
         service "edge/api" { spiffe_ids = ["spiffe://example.org/ns/edge/sa/api"], addresses = ["${addresses.node}"], ports = [${nodePort}] }
       }
     } }`;
-    const programs = {
-      ...sigilPrograms,
-      server: ['nsenter', '-t', partner.pid, '-n', ...sigilPrograms.server],
-    };
-    far = new RunningServer(
-      workspace,
-      { programs, trustDomain: 'partner.test', settings: [registration] },
-      8081,
-    );
-    far.launch();
-    const bundlePem = await eventually('the second server runs', () => far.bundlePem());
-    await giveBundleToPartner();
-    await takeBundleOfPartner();
-    const joinToken = await far.joinToken(machine.spec.agent);
-    partner.configureAgent({
-      trustDomain: 'partner.test',
-      server: ['127.0.0.1', far.port],
-      bundlePem,
-      joinToken,
-    });
-    await partner.join(machine);
-    await waitForMatch(async () => {
-      assert.equal(await partner.get(addresses.node, nodePort), 'failed');
-      return server('mesh connections -namespace edge');
-    }, /denied.*\n +spiffe:\/\/partner.test/);
-    await allow('api', { spiffeID: 'spiffe://partner.test/ns/far/sa/partner' });
-    await partner.waitForAnswer(addresses.node, nodePort, /^api-/);
-    assert.equal(await report.get(clusterIp, 8080), 'failed');
-  });
+      const programs = {
+        ...sigilPrograms,
+        server: ['nsenter', '-t', partner.pid, '-n', ...sigilPrograms.server],
+      };
+      far = new RunningServer(
+        workspace,
+        { programs, trustDomain: 'partner.test', settings: [registration] },
+        8081,
+      );
+      far.launch();
+      const bundlePem = await eventually('the second server runs', () => far.bundlePem());
+      await giveBundleToPartner();
+      await takeBundleOfPartner();
+      const joinToken = await far.joinToken(machine.spec.agent);
+      partner.configureAgent({
+        trustDomain: 'partner.test',
+        server: ['127.0.0.1', far.port],
+        bundlePem,
+        joinToken,
+      });
+      await partner.join(machine);
+      await waitForMatch(async () => {
+        assert.equal(await partner.get(addresses.node, nodePort), 'failed');
+        return server('mesh connections -namespace edge');
+      }, /denied.*\n +spiffe:\/\/partner.test/);
+      await allow('api', { spiffeID: 'spiffe://partner.test/ns/far/sa/partner' });
+      await partner.waitForAnswer(addresses.node, nodePort, /^api-/);
+      assert.equal(await report.get(clusterIp, 8080), 'failed');
+    },
+  );
 
   void test('outside: no request of either caller fails while each trust domain replaces and revokes its CA', async (t) => {
+    await machineHasNoPolicy(t);
+    await partnerHasJoined(t);
     await allow(
       'api',
       { serviceAccount: 'report' },

@@ -1,8 +1,8 @@
 // Tests two clusters of one trust domain that have a server each, below one upstream CA. Each cluster consists of one machine.
-// Each test builds on the previous one.
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
+import { prerequisite } from '../harness/prerequisite.ts';
 import { startServer } from '../harness/server.ts';
 import { Workspace } from '../harness/workspace.ts';
 import { createUpstream, writeFiles } from '../spire/disk-upstream.ts';
@@ -62,13 +62,17 @@ after(async () => {
   await lab.stop();
 });
 
-test('without a policy, each cluster accepts the callers of the other', async () => {
-  await web.vm.waitForAnswer(pods.orders.service, 8080, /answer/);
-  await orders.vm.waitForAnswer(pods.web.service, 8080, /answer/);
-  assert.equal(await web.vm.get(pods.orders.address, 8080), 'failed', 'plaintext is refused');
-});
+const callsPass = prerequisite(
+  'without a policy, each cluster accepts the callers of the other',
+  async () => {
+    await web.vm.waitForAnswer(pods.orders.service, 8080, /answer/);
+    await orders.vm.waitForAnswer(pods.web.service, 8080, /answer/);
+    assert.equal(await web.vm.get(pods.orders.address, 8080), 'failed', 'plaintext is refused');
+  },
+);
 
-test("a policy admits the other cluster's caller only while an entry has its ID", async () => {
+test("a policy admits the other cluster's caller only while an entry has its ID", async (t) => {
+  await callsPass(t);
   const rules = [{ from: [{ spiffeID: idOf('web') }] }];
   const spec = { podSelector: {}, mode: 'Enforce', rules };
   writeFileSync(

@@ -1,11 +1,12 @@
 // Installs the chart and images of release 0.2, upgrades them, and rolls back as docs/upgrading.md says. `orders` is strict
-// throughout, so a call that fell back to plaintext would fail. Each test builds on the previous one.
+// throughout, so a call that fell back to plaintext would fail.
 import assert from 'node:assert/strict';
 import { dirname, join } from 'node:path';
 import { after, before, suite, test, type TestContext } from 'node:test';
 import { helmPath } from '../../scripts/chart/render.ts';
 import { readPage } from '../harness/page.ts';
 import { eventually, when } from '../harness/poll.ts';
+import { prerequisite } from '../harness/prerequisite.ts';
 import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
 import { Deployment } from '../kubernetes/deployment.ts';
 import { extract } from '../kubernetes/helm/previous-installation.ts';
@@ -78,32 +79,36 @@ suite('the mesh of 0.2 on a kubeadm-like cluster', { skip, timeout: 1_200_000 },
   });
   after(() => sigil.stop());
 
-  test('no request fails in the upgrade, nor while an old sidecar calls a new one', (t) =>
-    underLoad(t, async () => {
-      const envoy = ['registry=localhost', 'repository=envoy', 'tag=test', 'digest='].map(
-        (one) => `mesh.proxy.image.${one}`,
-      );
-      await sh(
-        `helm upgrade sigil manifests/chart -n sigil --set ${envoy.join()} --wait --timeout 10m`,
-      );
-      await untilReplaced();
-      await untilOldSidecars(2);
-      await restart('orders');
-      await untilOldSidecars(1);
-      const address = await sigil.podOf('store', 'app=orders', '.status.podIP');
-      const metrics = await sh(`curl -s http://${address}:15021/metrics`);
-      assert.match(metrics, /in_mesh"\} [1-9]/);
-      assert.doesNotMatch(metrics, /in_plain"\} [1-9]/);
-      const images = ['web', 'orders'].map((app) =>
-        sigil.podOf('store', `app=${app}`, '.spec.initContainers[0].image'),
-      );
-      assert.match((await Promise.all(images)).join(), /envoyproxy.*,localhost\/envoy:test$/);
-      await restart('web');
-      await untilOldSidecars(0);
-      await sigil.server('mesh', 'prove', '-from', 'store/web', '-to', 'store/orders');
-    }));
+  const isUpgraded = prerequisite(
+    'no request fails in the upgrade, nor while an old sidecar calls a new one',
+    (t) =>
+      underLoad(t, async () => {
+        const envoy = ['registry=localhost', 'repository=envoy', 'tag=test', 'digest='].map(
+          (one) => `mesh.proxy.image.${one}`,
+        );
+        await sh(
+          `helm upgrade sigil manifests/chart -n sigil --set ${envoy.join()} --wait --timeout 10m`,
+        );
+        await untilReplaced();
+        await untilOldSidecars(2);
+        await restart('orders');
+        await untilOldSidecars(1);
+        const address = await sigil.podOf('store', 'app=orders', '.status.podIP');
+        const metrics = await sh(`curl -s http://${address}:15021/metrics`);
+        assert.match(metrics, /in_mesh"\} [1-9]/);
+        assert.doesNotMatch(metrics, /in_plain"\} [1-9]/);
+        const images = ['web', 'orders'].map((app) =>
+          sigil.podOf('store', `app=${app}`, '.spec.initContainers[0].image'),
+        );
+        assert.match((await Promise.all(images)).join(), /envoyproxy.*,localhost\/envoy:test$/);
+        await restart('web');
+        await untilOldSidecars(0);
+        await sigil.server('mesh', 'prove', '-from', 'store/web', '-to', 'store/orders');
+      }),
+  );
 
-  test('the upgraded mesh enforces a policy', async () => {
+  test('the upgraded mesh enforces a policy', async (t) => {
+    await isUpgraded(t);
     const allow = (serviceAccount: string) =>
       sigil.cluster.apply({
         ...object('MeshPolicy', 'store/orders', {
@@ -122,6 +127,7 @@ suite('the mesh of 0.2 on a kubeadm-like cluster', { skip, timeout: 1_200_000 },
   });
 
   test('no request fails in the rollback, nor while a new sidecar calls an old one', async (t) => {
+    await isUpgraded(t);
     const bundle = await sigil.server('bundle', 'show');
     await underLoad(t, async () => {
       await sh(

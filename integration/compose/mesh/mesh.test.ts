@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually, when } from '../../harness/poll.ts';
+import { prerequisite } from '../../harness/prerequisite.ts';
 import { ComposeProject } from '../harness/compose-project.ts';
 import { docker, tryDocker } from '../harness/docker.ts';
 import { fetchPage, WebTraffic } from '../harness/web-traffic.ts';
@@ -72,17 +73,21 @@ test('no container is privileged, and only the agent mounts the Docker socket', 
   assert.deepEqual(engine, [[`/${mesh.name}-agent-1`, false]]);
 });
 
-test('a container with an unregistered label is refused, and the agent logs the reason', async () => {
-  await mesh.compose(['up', '--detach', '--pull', 'never', 'third-sidecar']);
-  const line = await mesh.logged('agent', /Requested secret is not available yet; waiting/);
-  assert.match(line, /reason="no registration entry matches the workload"/);
-  const third = `http://${await mesh.addressOf('third')}:8080/`;
-  const { status, body } = await eventually('the third listens', () => fetchPage(third));
-  assert.equal(status, 502);
-  assert.doesNotMatch(body, /spiffe:/);
-});
+const thirdIsRefused = prerequisite(
+  'a container with an unregistered label is refused, and the agent logs the reason',
+  async () => {
+    await mesh.compose(['up', '--detach', '--pull', 'never', 'third-sidecar']);
+    const line = await mesh.logged('agent', /Requested secret is not available yet; waiting/);
+    assert.match(line, /reason="no registration entry matches the workload"/);
+    const third = `http://${await mesh.addressOf('third')}:8080/`;
+    const { status, body } = await eventually('the third listens', () => fetchPage(third));
+    assert.equal(status, 502);
+    assert.doesNotMatch(body, /spiffe:/);
+  },
+);
 
-test('sigil-agent explain names the entry that nearly matches, and the label that differs', async () => {
+test('sigil-agent explain names the entry that nearly matches, and the label that differs', async (t) => {
+  await thirdIsRefused(t);
   const id = await mesh.compose(['ps', '--quiet', 'third-sidecar']);
   const pid = await docker(['inspect', '--format', '{{.State.Pid}}', id]);
   const text = await mesh.compose([
@@ -102,7 +107,8 @@ test('sigil-agent status names the trust domain', async () => {
   assert.match(text, /spiffe:\/\/compose\.test/);
 });
 
-test('a recreated container gains and loses its identity with its label', async () => {
+test('a recreated container gains and loses its identity with its label', async (t) => {
+  await thirdIsRefused(t);
   const relabel = (label: string) =>
     mesh.compose(['up', '--detach', '--pull', 'never', '--no-deps', 'third-sidecar'], {
       THIRD_LABEL: label,
@@ -148,13 +154,18 @@ test(
       assert.deepEqual(await once(child, 'exit'), [0, null]);
     };
     const traffic = new WebTraffic(frontend);
+    // Sending these takes at least 6 s. Envoy looks the backend's name up every 5 s, so it does that meanwhile.
+    const send300 = () => {
+      const sent = traffic.requests;
+      return eventually('300 more requests', () => when(traffic.requests > sent + 300));
+    };
     await run('stop');
-    const sent = traffic.requests;
-    await eventually('100 requests without the daemon', () => when(traffic.requests > sent + 100));
+    await send300();
     await run('start');
     await eventually('the daemon answers', async () =>
       when((await tryDocker(['version'])).code === 0),
     );
+    await send300();
     assert.deepEqual(await traffic.stop(), []);
     // A recreated sidecar makes the agent query the restarted daemon.
     const up = ['up', '--detach', '--pull', 'never', '--no-deps', '--force-recreate'];

@@ -4,6 +4,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually, when } from '../../harness/poll.ts';
+import { prerequisite } from '../../harness/prerequisite.ts';
 import { standIns } from '../harness/compose-project.ts';
 import { docker } from '../harness/docker.ts';
 import { MeshedProject } from './meshed-project.ts';
@@ -21,20 +22,24 @@ suite('a web server with a cache and a database', { timeout: 600_000 }, () => {
       'exec 3<>/dev/tcp/cache/6379; printf "PING\\r\\n" >&3; head -c 5 <&3 || true',
     ]);
 
-  test('compose generate and up turn the unchanged file into a mesh with a proved mTLS call', async (t) => {
-    const startedMs = performance.now();
-    project = await MeshedProject.generate('shop');
-    await project.up();
-    assert.equal(await visit(), 'visit 1');
-    await project.prove('shop/web', 'shop/cache');
-    t.diagnostic(`proved after ${((performance.now() - startedMs) / 1000).toFixed(1)} s`);
-    // The job's only connection ended during `up`, which may be longer ago than the default of -since.
-    await project.prove('shop/migrate', 'shop/db', '-since', '10m');
-    assert.match(project.report, /web +spiffe:\/\/compose.test\/ns\/shop\/sa\/web \(.* 8080\)/);
-    assert.doesNotMatch(project.generated, /for-this-test-only/);
-  });
+  const shopRuns = prerequisite(
+    'compose generate and up turn the unchanged file into a mesh with a proved mTLS call',
+    async (t) => {
+      const startedMs = performance.now();
+      project = await MeshedProject.generate('shop');
+      await project.up();
+      assert.equal(await visit(), 'visit 1');
+      await project.prove('shop/web', 'shop/cache');
+      t.diagnostic(`proved after ${((performance.now() - startedMs) / 1000).toFixed(1)} s`);
+      // The job's only connection ended during `up`, which may be longer ago than the default of -since.
+      await project.prove('shop/migrate', 'shop/db', '-since', '10m');
+      assert.match(project.report, /web +spiffe:\/\/compose.test\/ns\/shop\/sa\/web \(.* 8080\)/);
+      assert.doesNotMatch(project.generated, /for-this-test-only/);
+    },
+  );
 
-  test("the console's link opens a traffic page with the services", async () => {
+  test("the console's link opens a traffic page with the services", async (t) => {
+    await shopRuns(t);
     const [link = ''] = /http:\S+/.exec(await project.logged('sigil-console', /http:/)) ?? [];
     const login = await fetch(link, { redirect: 'manual' });
     const cookie = login.headers.getSetCookie().join('; ');
@@ -43,14 +48,16 @@ suite('a web server with a cache and a database', { timeout: 600_000 }, () => {
     assert.doesNotMatch(page, /runs no mesh|No agent/);
   });
 
-  test('a service is found by its container name and its host name, and keeps the host name', async () => {
+  test('a service is found by its container name and its host name, and keeps the host name', async (t) => {
+    await shopRuns(t);
     assert.equal(await project.exec('cache', 'hostname'), 'redis-host');
     const address = await project.addressOf('cache-sigil-network');
     for (const name of [`${project.name}_redis`, 'redis-host'])
       assert.equal((await project.exec('web', 'getent', 'hosts', name)).split(' ')[0], address);
   });
 
-  test('only the containers that set the rules have NET_ADMIN', async () => {
+  test('only the containers that set the rules have NET_ADMIN', async (t) => {
+    await shopRuns(t);
     const ids = (await project.compose(['ps', '--all', '--quiet'])).split('\n');
     const format =
       '{{index .Config.Labels "com.docker.compose.service"}} {{.HostConfig.CapAdd}} {{.HostConfig.Privileged}}';
@@ -61,30 +68,35 @@ suite('a web server with a cache and a database', { timeout: 600_000 }, () => {
     );
   });
 
-  test('suggested policies keep the observed calls and deny another, with the reason', async () => {
-    assert.equal(await pingFromJob(), '+PONG');
-    const suggested = await eventually('the call of the job is on record', async () => {
-      const text = await project.mesh('policy suggest -namespace shop');
-      return text.split('serviceAccount: migrate').length === 3 ? text : undefined;
-    });
-    const [cache = '', db = '', web = ''] = ['cache', 'db', 'web'].map((name) =>
-      suggested.split('---').find((one) => one.includes(`{ name: ${name},`)),
-    );
-    assert.match(web, /# WARNING: plaintext calls came from/, 'the host called it');
-    const narrowed = [cache.replace(/.*serviceAccount: migrate.*\n/, ''), db]
-      .join('---')
-      .replaceAll('mode: Audit', 'mode: Enforce');
-    writeFileSync(policyFile('shop.yaml'), narrowed);
-    await eventually('the job is denied', async () => when((await pingFromJob()) === ''));
-    assert.match(await visit(), /^visit/, narrowed);
-    await eventually('the denial is explained', async () => {
-      const text = await project.mesh('explain -from shop/migrate -to shop/cache').catch(String);
-      assert.match(text, /denied[^]*serviceAccount: migrate/);
-      return true;
-    });
-  });
+  const policiesApply = prerequisite(
+    'suggested policies keep the observed calls and deny another, with the reason',
+    async (t) => {
+      await shopRuns(t);
+      assert.equal(await pingFromJob(), '+PONG');
+      const suggested = await eventually('the call of the job is on record', async () => {
+        const text = await project.mesh('policy suggest -namespace shop');
+        return text.split('serviceAccount: migrate').length === 3 ? text : undefined;
+      });
+      const [cache = '', db = '', web = ''] = ['cache', 'db', 'web'].map((name) =>
+        suggested.split('---').find((one) => one.includes(`{ name: ${name},`)),
+      );
+      assert.match(web, /# WARNING: plaintext calls came from/, 'the host called it');
+      const narrowed = [cache.replace(/.*serviceAccount: migrate.*\n/, ''), db]
+        .join('---')
+        .replaceAll('mode: Audit', 'mode: Enforce');
+      writeFileSync(policyFile('shop.yaml'), narrowed);
+      await eventually('the job is denied', async () => when((await pingFromJob()) === ''));
+      assert.match(await visit(), /^visit/, narrowed);
+      await eventually('the denial is explained', async () => {
+        const text = await project.mesh('explain -from shop/migrate -to shop/cache').catch(String);
+        assert.match(text, /denied[^]*serviceAccount: migrate/);
+        return true;
+      });
+    },
+  );
 
-  test('an invalid policy file is reported, and the last valid policies stay in force', async () => {
+  test('an invalid policy file is reported, and the last valid policies stay in force', async (t) => {
+    await policiesApply(t);
     writeFileSync(policyFile('typo.yaml'), 'kind: MeshPolicy\nspec: [\n');
     await project.logged('sigil-server', /typo\.yaml:\d/);
     await assert.rejects(project.mesh('status'), /typo\.yaml:\d/);
@@ -93,7 +105,8 @@ suite('a web server with a cache and a database', { timeout: 600_000 }, () => {
     await eventually('the files count again', () => project.mesh('status'));
   });
 
-  test('a healthy container pauses between its health checks', async () => {
+  test('a healthy container pauses between its health checks', async (t) => {
+    await shopRuns(t);
     for (const service of ['sigil-server', 'sigil-agent', 'cache-sigil-network']) {
       const id = await idOf(service);
       await eventually(`the check of ${service} pauses`, async () => {
@@ -103,7 +116,8 @@ suite('a web server with a cache and a database', { timeout: 600_000 }, () => {
     }
   });
 
-  test('a service that is restarted or recreated alone stays in the mesh', async () => {
+  test('a service that is restarted or recreated alone stays in the mesh', async (t) => {
+    await policiesApply(t);
     await docker(['restart', await idOf('cache')]);
     await project.compose(['up', '--wait', '--no-deps', '--force-recreate', 'web']);
     await project.healthy('cache');
@@ -111,13 +125,15 @@ suite('a web server with a cache and a database', { timeout: 600_000 }, () => {
     assert.equal(await pingFromJob(), '');
   });
 
-  test('a service does not start while the container that holds its rules is stopped', async () => {
+  test('a service does not start while the container that holds its rules is stopped', async (t) => {
+    await shopRuns(t);
     await project.compose(['stop', 'cache', 'cache-sigil-proxy', 'cache-sigil-network']);
     await assert.rejects(docker(['start', await idOf('cache')]), /cannot join network/);
     await project.up('cache');
   });
 
-  test('a restart of the whole project starts each service after its rules and its sidecar', async () => {
+  test('a restart of the whole project starts each service after its rules and its sidecar', async (t) => {
+    await policiesApply(t);
     const startOf = async (service: string) =>
       Date.parse(
         await docker(['inspect', '--format', '{{.State.StartedAt}}', await idOf(service)]),

@@ -1,4 +1,4 @@
-// Tests the bootstrap of `envoy bootstrap -mesh` with a real server, agent and Envoys. The tests share them, in order.
+// Tests the bootstrap of `envoy bootstrap -mesh` with a real server, agent and Envoys.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -14,6 +14,7 @@ import { envoyUnderOwnName, startEnvoy } from '../../harness/envoy.ts';
 import { startHttpService } from '../../harness/http-service.ts';
 import { LocalMesh } from '../../harness/local-mesh.ts';
 import { eventually, when } from '../../harness/poll.ts';
+import { prerequisite } from '../../harness/prerequisite.ts';
 import { startServer } from '../../harness/server.ts';
 import { register } from '../../harness/sidecar-pair.ts';
 import { get } from '../../harness/traffic.ts';
@@ -26,16 +27,20 @@ before(async () => {
 });
 after(() => workspace.dispose());
 
-test('without a policy, each inbound listener forwards to its own application', async () => {
-  const { local, applications } = lab;
-  const answer = await waitForStatus(local.http, 200);
-  assert.deepEqual(JSON.parse(answer.body), { caller: 'spiffe://demo.test/web' });
-  assert.equal(applications.tcp.answered(), 0);
-  await waitForStatus(local.tcp, 200);
-  assert.equal(applications.tcp.answered(), 1);
-});
+const callsPass = prerequisite(
+  'without a policy, each inbound listener forwards to its own application',
+  async () => {
+    const { local, applications } = lab;
+    const answer = await waitForStatus(local.http, 200);
+    assert.deepEqual(JSON.parse(answer.body), { caller: 'spiffe://demo.test/web' });
+    assert.equal(applications.tcp.answered(), 0);
+    await waitForStatus(local.tcp, 200);
+    assert.equal(applications.tcp.answered(), 1);
+  },
+);
 
-test('mesh connections, prove and policy suggest name the caller on loopback', async () => {
+test('mesh connections, prove and policy suggest name the caller on loopback', async (t) => {
+  await callsPass(t);
   const { inbound, server } = lab;
   const ports = [inbound.http, inbound.tcp].sort().join(', ');
   await waitForOutput(
@@ -47,7 +52,8 @@ test('mesh connections, prove and policy suggest name the caller on loopback', a
   assert.equal(proof.code, 0, proof.stdout + proof.stderr);
 });
 
-test('a policy closes the open connection of a denied caller on a TCP listener, and refuses new ones', async () => {
+test('a policy closes the open connection of a denied caller on a TCP listener, and refuses new ones', async (t) => {
+  await callsPass(t);
   const { applications, inbound, local, mesh } = lab;
   const open = connect(local.tcp, '127.0.0.1').on('error', () => undefined);
   open.write('GET / HTTP/1.1\r\nhost: orders\r\n\r\n');
@@ -66,7 +72,8 @@ test('a policy closes the open connection of a denied caller on a TCP listener, 
   );
 });
 
-test('an http rule decides each request on an HTTP listener', async () => {
+test('an http rule decides each request on an HTTP listener', async (t) => {
+  await callsPass(t);
   const { local, mesh } = lab;
   mesh.enforce('orders', [{ from: [{ serviceAccount: 'web' }], http: [{ pathPrefix: '/open' }] }]);
   const denied = await waitForStatus(local.http, 403);
