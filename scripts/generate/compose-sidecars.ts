@@ -1,5 +1,4 @@
-// Writes compose/envoy/ with the same code as `sigil-agent envoy bootstrap`. docker-compose.yml
-// mounts these Envoy bootstraps, and people read them as examples.
+// Writes compose/envoy/ from compose/sidecars.ts. docker-compose.yml mounts these Envoy bootstraps, and people read them as examples.
 import { writeFileSync } from 'node:fs';
 import { bootstrapOf, sidecars } from '../../compose/sidecars.ts';
 
