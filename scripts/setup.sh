@@ -44,7 +44,7 @@ peers_of() {
     unit | slow | simulation | fuzz*) ;;
     postgres) echo postgres pgbouncer ;;
     local) echo envoy postgres ;;
-    attestors) echo spire attestor-tools ;;
+    attestors) echo attestor-tools ;;
     clouds) echo spire spire-plugin attestor-tools moto ;;
     clients) echo clients h2load ;;
     compose) echo docker envoy ;;
@@ -72,6 +72,7 @@ for name in "${names[@]}"; do
   echo "setup: installs, if missing: ${descriptions[$name]}"
   steps+=("trap 'echo \"setup: failed to install $name\" >&2' ERR; ${commands[$name]}")
 done
-[ -z "$list_only" ] && [ ${#steps[@]} -gt 0 ] || exit 0
+[ ${#steps[@]} -gt 0 ] || { echo 'setup: these suites need no peers' && exit 0; }
+[ -z "$list_only" ] || exit 0
 # Two at a time, so that one downloads while another compiles. A failure does not stop the others.
 printf '%s\0' "${steps[@]}" | xargs -0 -n 1 -P 2 bash -ec >/dev/null
