@@ -278,6 +278,7 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
     });
 
     test('a strict pod refuses a plaintext client, and explain gives the reason', async (t) => {
+      await storeIsMeshed(t);
       await bankRuns(t);
       await podIsReady('twin', 'stranger');
       await waitForMatch(() => get('bank', 'peers-0', 'ledger'), /answer/);
@@ -313,6 +314,7 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
 
     test('MariaDB, a server-first protocol, accepts mTLS in both modes and plaintext only in permissive mode', async (t) => {
       await bankRuns(t);
+      await podIsReady('twin', 'stranger');
       const query = (from: string, at: string) =>
         sh(`kubectl -n ${from} -- mariadb --skip-ssl -h db.${at} -sNe 'select 6*7'`);
       await waitForMatch(() => query('base exec deployment/db', 'bank'), /42/);

@@ -181,6 +181,7 @@ export class VirtualMachine {
       pathOf('../kubernetes/load.ts'),
       url,
       '20',
+      '100',
     );
     const load = spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'] });
     await once(load.stdout, 'readable');

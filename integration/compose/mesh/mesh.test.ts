@@ -131,8 +131,9 @@ for (const service of ['agent', 'server']) {
     ['briefly', 200],
     ['for a while', 3_000],
   ] as const) {
-    test(`no request fails while the ${service} is down ${duration}`, async () => {
+    test(`no request fails while the ${service} is down ${duration}`, async (t) => {
       const traffic = new WebTraffic(frontend);
+      t.after(() => traffic.stop());
       await mesh.compose(['kill', service]);
       await sleep(downMs);
       await mesh.compose(['start', service]);
@@ -146,7 +147,7 @@ const control = process.env['SIGIL_DOCKERD'];
 test(
   'no request fails while the Docker daemon restarts, and new containers are attested afterwards',
   { skip: control === undefined && !process.env['CI'] && 'the engine is not ours to restart' },
-  async () => {
+  async (t) => {
     assert.ok(control, 'stop the running Docker engine, so that the suite starts one of its own');
     // A synchronous call would pause the traffic, which this process sends.
     const run = async (action: string) => {
@@ -154,6 +155,7 @@ test(
       assert.deepEqual(await once(child, 'exit'), [0, null]);
     };
     const traffic = new WebTraffic(frontend);
+    t.after(() => traffic.stop());
     // Sending these takes at least 6 s. Envoy looks the backend's name up every 5 s, so it does that meanwhile.
     const send300 = () => {
       const sent = traffic.requests;

@@ -33,8 +33,9 @@ test('two servers over PostgreSQL serve the mesh', async () => {
 });
 
 for (const lost of ['server', 'server-2']) {
-  test(`requests succeed and new identities are signed while ${lost} is down`, async () => {
+  test(`requests succeed and new identities are signed while ${lost} is down`, async (t) => {
     const traffic = new WebTraffic(frontend);
+    t.after(() => traffic.stop());
     await mesh.compose(['kill', lost]);
     // An entry that no agent has seen needs a server to sync from and to sign.
     const survivor = lost === 'server' ? 'server-2' : 'server';
