@@ -2,7 +2,7 @@ import { cpuUsage, memoryUsage } from 'node:process';
 import { systemClock, type Clock } from '../clock/clock.ts';
 import { messageWithCauses } from '../errors/spiffe-error.ts';
 import { Lifecycle, onSignal, terminationSignal } from '../lifecycle/lifecycle.ts';
-import { giveBackMemory, memoryOfProcess, tuneHeap } from '../process/spare-memory.ts';
+import { giveBackMemory, keepHeapSmall, memoryOfProcess } from '../process/spare-memory.ts';
 import type { LogConfig } from '../log/log-config.ts';
 import type { LogFields, Logger } from '../log/logger.ts';
 import { createLog, type LogSink } from '../log/pino-logger.ts';
@@ -106,7 +106,7 @@ export async function runProgram(program: Program, io: CliIo): Promise<number> {
     );
     const parts = { log, logSink, clock, metrics, env: io.env, ending: ending.signal };
     const running = await program.start(parts);
-    tuneHeap(program.staysSmall === true);
+    if (program.staysSmall === true) keepHeapSmall();
     lifecycle.defer(program.name, () => running.stop());
     reconfigure = () => running.reconfigure();
     replaceChecks(running.checks);

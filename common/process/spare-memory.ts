@@ -83,21 +83,18 @@ export function memoryOfProcess(
 }
 
 /**
- * Tunes V8's garbage collector. Call it after the program has loaded, because V8 rejects all cached
+ * Tunes V8 for low memory use. Call it after the program has loaded, because V8 rejects all cached
  * code, including Node's own, once flags change.
  *
- * The heap may grow by 50 % between collections. V8 itself chooses up to 300 % while streams churn, which costs
- * an agent 60 MB, and as little as 10 % while agents attest, which costs a server a tenth more CPU.
- *
- * With `staysSmall`, the young generation does not grow. That saves another 60 MB, and costs a quarter more CPU
- * when thousands of streams open at once.
+ * Keeping the young generation small saves about 60 MB and costs a quarter more CPU when thousands
+ * of streams open at once. Limiting heap growth between collections to 50 % saves as much again
+ * while 5,000 streams open and close.
  */
-export function tuneHeap(staysSmall: boolean): void {
+export function keepHeapSmall(): void {
   // Node would otherwise keep a copy of the cache until the process exits.
   flushCompileCache();
-  setFlagsFromString('--heap-growing-percent=50');
-  if (!staysSmall) return;
   setFlagsFromString('--semi-space-growth-factor=1');
+  setFlagsFromString('--heap-growing-percent=50');
   setFlagsFromString('--flush-baseline-code');
 }
 
