@@ -4,7 +4,6 @@ import { suite, test } from 'node:test';
 import { defaultLimits } from '../../common/rpc/limits.ts';
 import { RpcError } from '../../common/rpc/client/rpc-error.ts';
 import { serveUnary } from '../../common/rpc/serve.ts';
-import { eventually } from '../../integration/harness/poll.ts';
 import {
   ask,
   chat,
@@ -17,6 +16,7 @@ import {
   echoes,
   emptyMessageFrame,
   first,
+  untilResolved,
   waitForClose,
   headersFrame,
   http2Preface,
@@ -223,7 +223,7 @@ function hostilePeers(transport: TransportUnderTest): void {
       const third = await connectRaw(context, path);
       await waitForClose(third);
       one.destroy();
-      await eventually('another connection is served', () => channel.unary(ask, ping, deadline));
+      await untilResolved(() => channel.unary(ask, ping, deadline));
     });
   }
 

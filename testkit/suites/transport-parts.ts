@@ -134,6 +134,20 @@ export async function waitUntilStable(value: () => number): Promise<number> {
   }
 }
 
+/** Repeats `attempt` until it resolves. After a minute, throws its last error. */
+export async function untilResolved(attempt: () => Promise<unknown>): Promise<void> {
+  const endMs = systemClock.monotonic() + 60_000;
+  for (;;) {
+    try {
+      await attempt();
+      return;
+    } catch (error) {
+      if (systemClock.monotonic() > endMs) throw error;
+      await systemClock.sleep(10);
+    }
+  }
+}
+
 /** Returns a promise with its resolvers, to await an event in a handler. */
 export function deferred<Value>() {
   return Promise.withResolvers<Value>();

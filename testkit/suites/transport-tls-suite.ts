@@ -8,12 +8,12 @@ import { defaultLimits } from '../../common/rpc/limits.ts';
 import type { RpcChannel } from '../../common/rpc/client/rpc-channel.ts';
 import { RpcError } from '../../common/rpc/client/rpc-error.ts';
 import type { TlsCredentials } from '../../common/rpc/server/tls-listener.ts';
-import { eventually, when } from '../../integration/harness/poll.ts';
 import { createTestCa } from '../pki/test-ca.ts';
 import {
   ask,
   chat,
   connectRaw,
+  untilResolved,
   waitForClose,
   http2Preface,
   waitUntilStable,
@@ -170,12 +170,8 @@ function serverIdentity(transport: TransportUnderTest): void {
     await assert.rejects(channel.unary(ask, ping, deadline), { code: 'UNKNOWN_AUTHORITY' });
     refuse = false;
     await stop();
-    const codes = async () => {
-      const caught = await channel.unary(ask, ping, deadline).catch((error: unknown) => error);
-      return (caught as RpcError).code;
-    };
-    await eventually('the error is UNAVAILABLE', async () =>
-      when((await codes()) === 'UNAVAILABLE'),
+    await untilResolved(() =>
+      assert.rejects(channel.unary(ask, ping, deadline), { code: 'UNAVAILABLE' }),
     );
   });
 
