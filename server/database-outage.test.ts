@@ -13,7 +13,7 @@ import { svidService } from '../common/rpc/services/svid.ts';
 import { createPrometheusMetrics } from '../common/telemetry/prometheus.ts';
 import { createCsr } from '../common/x509/csr.ts';
 import { generateKeyPair } from '../common/x509/keys.ts';
-import { eventually, PermanentFailure, when } from '../integration/harness/poll.ts';
+import { untilTrue } from '../integration/harness/poll.ts';
 import { bindAgents, enroll, startFakeCluster } from '../testkit/server/enrolled-cluster.ts';
 import { withPostgres, type TestPostgres } from '../testkit/database/postgres.ts';
 import {
@@ -34,17 +34,17 @@ await withPostgres('the server during a PostgreSQL outage', (database) => {
       t.after(() => load.stop());
       await stopDatabase();
       await refused(server.admin);
-      await until('the server is not ready', () => isReady(server, false));
+      await untilTrue('the server is not ready', () => isReady(server, false));
       for (let round = 0; round < 20; round++) await serve(agent);
       // A new connection works too, because the cache has the agent.
       await serve(server.dial(identity));
       // The health check queries the database itself; the change follower notices one poll later.
-      await until('the metric reports the outage', async () =>
+      await untilTrue('the metric reports the outage', async () =>
         /^spire_server_datastore_available 0$/m.test(await metrics.render()),
       );
       await assert.rejects(attestWithToken(server, 'no-such-token'), RpcError);
       await resumeDatabase();
-      await until('the server is ready', () => isReady(server, true));
+      await untilTrue('the server is ready', () => isReady(server, true));
       const created = await createEntry(server.admin, 'after');
       assert.equal(created, 0);
       assert.ok((await syncedIds(agent)).includes('after'));
@@ -69,7 +69,7 @@ await withPostgres('the server during a PostgreSQL outage', (database) => {
     await other.query(`BEGIN; SET LOCAL ${where.slice(where.indexOf('search_path'))};
       LOCK TABLE entries, agents, bundles IN ACCESS EXCLUSIVE MODE`);
     const write = createEntry(server.admin, 'waiting');
-    await until('the server waits for a lock', async () => {
+    await untilTrue('the server waits for a lock', async () => {
       return (await other.query('SELECT FROM pg_locks WHERE NOT granted')).rowCount !== 0;
     });
     await Promise.all([serve(agent), serve(server.dial(identity))]);
@@ -82,11 +82,11 @@ await withPostgres('the server during a PostgreSQL outage', (database) => {
   test('the server picks up the writes of another server after a database outage', async (t) => {
     const { server, agent, where } = await setUp(t, database);
     await database.halt('SIGQUIT');
-    await until('the server is not ready', () => isReady(server, false));
+    await untilTrue('the server is not ready', () => isReady(server, false));
     await database.resume();
     const other = await startTestServer(t, { postgres: where });
     await createEntry(other.admin, 'elsewhere');
-    await until('the change is followed', async () =>
+    await untilTrue('the change is followed', async () =>
       (await syncedIds(agent)).includes('elsewhere'),
     );
   });
@@ -103,7 +103,7 @@ await withPostgres('the server during a PostgreSQL outage', (database) => {
     const chainDer = (renewed.svid?.cert_chain ?? []).map((der) => Uint8Array.from(der));
     await serve(server.dial({ chainDer, keyPair }));
     await database.resume();
-    await until('the old one is refused', async () => {
+    await untilTrue('the old one is refused', async () => {
       await serve(server.dial({ chainDer, keyPair }));
       return serve(agent).then(
         () => false,
@@ -124,7 +124,7 @@ await withPostgres('the server during a PostgreSQL outage', (database) => {
     await bindAgents(server.admin);
     await enroll(server, token);
     await database.halt('SIGQUIT');
-    await until('the server is not ready', () => isReady(server, false));
+    await untilTrue('the server is not ready', () => isReady(server, false));
     // Exceed the burst of allowed failures, a few attempts at a time.
     for (let round = 0; round < 6; round++) {
       const attempts = Array.from({ length: 5 }, () => enroll(server, token));
@@ -133,7 +133,7 @@ await withPostgres('the server during a PostgreSQL outage', (database) => {
       }
     }
     await database.resume();
-    await until('the server is ready', () => isReady(server, true));
+    await untilTrue('the server is ready', () => isReady(server, true));
     // Enroll many at once, because the normal refill would be enough for a single one.
     await Promise.all(Array.from({ length: 20 }, () => enroll(server, token)));
   });
@@ -143,7 +143,7 @@ await withPostgres('the server during a PostgreSQL outage', (database) => {
     const where = await database.emptySchema();
     await database.halt('SIGINT');
     const starting = startTestServer(t, { postgres: where, log });
-    await until('the server logs that it is waiting', () =>
+    await untilTrue('the server logs that it is waiting', () =>
       Promise.resolve(lines.some((line) => line.includes('waiting for it before starting'))),
     );
     await database.resume();
@@ -158,7 +158,7 @@ await withPostgres('the server during a PostgreSQL outage', (database) => {
     const ending = new AbortController();
     const starting = startTestServer(t, { postgres: where, log, ending: ending.signal });
     const ended = assert.rejects(starting, { message: 'shutting down' });
-    await until('the server logs that it is waiting', () => Promise.resolve(lines.length > 0));
+    await untilTrue('the server logs that it is waiting', () => Promise.resolve(lines.length > 0));
     ending.abort(new Error('shutting down'));
     await ended;
   });
@@ -279,15 +279,6 @@ async function isReady({ server }: TestServer, wanted: boolean): Promise<boolean
   const states = await Promise.all(Object.values(server.checks).map((check) => check()));
   assert.ok(states.every((state) => state.live));
   return states.every((state) => state.ready) === wanted;
-}
-
-/** An error of `holds` fails the test. */
-async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  await eventually(what, () =>
-    holds().then(when, (cause: unknown) => {
-      throw new PermanentFailure(what, { cause });
-    }),
-  );
 }
 
 function recorder(): { lines: string[]; log: Logger } {

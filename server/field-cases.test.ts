@@ -12,7 +12,7 @@ import { createCsr } from '../common/x509/csr.ts';
 import { generateKeyPair } from '../common/x509/keys.ts';
 import { spire } from '../proto/gen/spire-api.js';
 import type { Datastore } from './datastore/datastore.ts';
-import { eventually, when } from '../integration/harness/poll.ts';
+import { untilTrue } from '../integration/harness/poll.ts';
 import { seededRandom } from '../testkit/random.ts';
 import { entryOf } from '../testkit/database/registration.ts';
 import {
@@ -91,8 +91,8 @@ test('five agents converge on the store after random writes by ten clients, even
   silenced.since = 1;
   await store().entries.create([storedEntry('unannounced')], 1);
   silenced.since = undefined;
-  await eventually('the agent has the entry', async () =>
-    when((await idsOf(agent)).includes('unannounced')),
+  await untilTrue('the agent has the entry', async () =>
+    (await idsOf(agent)).includes('unannounced'),
   );
   await assertEqualToStore(agent, store());
 });

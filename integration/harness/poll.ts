@@ -38,6 +38,15 @@ export async function eventually<T>(
   }
 }
 
+/** Like `eventually`, for a condition that must never throw: an error fails the test at once. */
+export async function untilTrue(what: string, holds: () => Promise<boolean>): Promise<void> {
+  await eventually(what, () =>
+    holds().then(when, (cause: unknown) => {
+      throw new PermanentFailure(what, { cause });
+    }),
+  );
+}
+
 /** `true` or undefined, the form that `eventually` waits for. */
 export function when(condition: boolean): true | undefined {
   return condition ? true : undefined;

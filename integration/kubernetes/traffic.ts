@@ -12,7 +12,7 @@ interface LoadReport {
   readonly failures: readonly string[];
 }
 
-/** Requests a URL from the first node until `stop`, and on until it has sent `minRequests`. */
+/** Requests a URL from the first node until `stop` is called and at least `minRequests` were sent. */
 export async function startTraffic(
   { cluster }: Deployment,
   url: string,

@@ -156,7 +156,7 @@ test(
     };
     const traffic = new WebTraffic(frontend);
     t.after(() => traffic.stop());
-    // Sending these takes at least 6 s. Envoy looks the backend's name up every 5 s, so it does that meanwhile.
+    // 300 requests take at least 6 s, so they include one of Envoy's DNS lookups, which happen every 5 s.
     const send300 = () => {
       const sent = traffic.requests;
       return eventually('300 more requests', () => when(traffic.requests > sent + 300));

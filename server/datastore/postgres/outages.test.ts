@@ -58,7 +58,8 @@ function lossTests(server: TestPostgres): void {
     t.after(() => other.close());
     await other.entries.create([entryOf('web')], now);
     await notified;
-    assert.equal((await eventually('a read succeeds', () => store.changes.since(0, 9))).length, 1);
+    const countChanges = async () => (await store.changes.since(0, 9))?.length ?? 'the log is lost';
+    assert.equal(await eventually('a read succeeds', countChanges), 1);
   });
 
   for (const signal of ['SIGINT', 'SIGQUIT'] as const) {
