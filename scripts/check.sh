@@ -14,7 +14,7 @@ step types
 tsc --noEmit -p tsconfig.json
 
 step lint
-eslint . --max-warnings 0
+oxlint
 
 step 'unused exports'
 node scripts/checks/exports.ts
