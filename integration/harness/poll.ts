@@ -32,9 +32,9 @@ export async function eventually<T>(
     if (spentMs > deadlineMs) {
       throw new Error(`after ${Math.round(spentMs)} ms still not: ${what}`, { cause });
     }
-    // Pause as long as the check took, so that a check that starts a program does not starve what
-    // it waits for.
-    await sleep(Math.max(everyMs, Math.min(1_000, performance.now() - askedAt)));
+    // Pause three times as long as the check took, so that a check that starts a program does not
+    // starve what it waits for.
+    await sleep(Math.max(everyMs, Math.min(1_000, 3 * (performance.now() - askedAt))));
   }
 }
 

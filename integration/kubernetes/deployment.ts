@@ -36,7 +36,7 @@ export class Deployment {
     const cluster = await startCluster(2, { images: ['sigil', 'envoy', ...more] });
     const deployment = new Deployment(cluster);
     await spawnOn(cluster.node, 'cluster/services.ts');
-    for (let index = 0; index < volumes; index++) await deployment.#makeVolume(index);
+    await deployment.#makeVolumes(volumes);
     return deployment;
   }
 
@@ -66,7 +66,7 @@ export class Deployment {
         provisioner: 'kubernetes.io/no-provisioner',
         volumeBindingMode: 'WaitForFirstConsumer',
       });
-      for (const index of [0, 1, 2, 3, 4]) await deployment.#makeVolume(index, 'standard');
+      await deployment.#makeVolumes(5, 'standard');
     } catch (error) {
       await cluster.stop();
       throw error;
@@ -248,11 +248,16 @@ export class Deployment {
     await this.onNode('bash', '-c', script);
   }
 
-  async #makeVolume(index: number, storageClassName = ''): Promise<void> {
+  async #makeVolumes(count: number, storageClassName = ''): Promise<void> {
+    const volumes = Array.from({ length: count }, (_, at) => this.#volume(at, storageClassName));
+    if (count > 0) await this.cluster.apply(...volumes);
+  }
+
+  #volume(index: number, storageClassName: string): object {
     const path = join(this.cluster.folder, `volume-${index}`);
     mkdirSync(path);
     const node = { key: 'kubernetes.io/hostname', operator: 'In', values: ['n1'] };
-    await this.cluster.apply({
+    return {
       apiVersion: 'v1',
       kind: 'PersistentVolume',
       metadata: { name: `sigil-data-${index}` },
@@ -263,7 +268,7 @@ export class Deployment {
         local: { path },
         nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [node] }] } },
       },
-    });
+    };
   }
 }
 

@@ -116,7 +116,11 @@ export async function startCluster(tier: 1 | 2, options: ClusterOptions = {}): P
   const environment = readEnvironment(join(folder, 'env.sh'));
   const kubectl = async (args: readonly string[], input = '') => {
     const options = {
-      env: { ...process.env, KUBECONFIG: environment.get('KUBECONFIG') },
+      env: {
+        ...process.env,
+        KUBECONFIG: environment.get('KUBECONFIG'),
+        KUBECACHEDIR: environment.get('KUBECACHEDIR'),
+      },
       maxBuffer: 64 * 1024 * 1024,
     };
     const command = `${String(environment.get('KUBERNETES_BIN'))}/kubectl`;
@@ -138,7 +142,8 @@ export async function startCluster(tier: 1 | 2, options: ClusterOptions = {}): P
       const documents = objects.map((object) =>
         typeof object === 'string' ? object : JSON.stringify(object),
       );
-      await kubectl(['apply', '-f', '-'], documents.join('\n---\n'));
+      // A patch by kubectl's built-in types is the same, and saves half a second of CPU.
+      await kubectl(['apply', '--openapi-patch=false', '-f', '-'], documents.join('\n---\n'));
     },
     async withoutApiServer(work) {
       // up.sh starts it second, after etcd.

@@ -28,7 +28,7 @@ remove_cgroups() {
     left=''
     while read -r cgroup; do
       # Remove them bottom up. They become empty once their processes have exited.
-      [ ! -d "$cgroup" ] || find "$cgroup" -depth -type d -exec rmdir {} \; 2>/dev/null
+      [ ! -d "$cgroup" ] || find "$cgroup" -depth -type d -exec rmdir {} + 2>/dev/null
       [ ! -d "$cgroup" ] || left+=" $cgroup"
     done < <(cat "$run"/cgroups "$run"/*/cgroups 2>/dev/null)
     [ -n "$left" ] || return 0

@@ -174,7 +174,7 @@ write_nsexec() {
 #!/usr/bin/env bash
 # Runs a command on the node: its network, mounts, PIDs and cgroup root.
 [ \$# -gt 0 ] || set -- bash
-export KUBECONFIG=$pki/admin-$name.conf PATH=$bin:\$PATH
+export KUBECONFIG=$pki/admin-$name.conf KUBECACHEDIR=$run/kubectl-cache PATH=$bin:\$PATH
 exec nsenter -t $(cat "$node/init.pid") -n -m -p -C -u -i --wdns="\$PWD" -- "\$@"
 SH
   chmod +x "$node/nsexec"

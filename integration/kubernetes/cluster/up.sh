@@ -49,7 +49,7 @@ api_url=https://127.0.0.1:$([ "$tier" = 1 ] && echo "$port" || echo 443)
 pki=$run/pki
 cat >"$run/env.sh" <<ENV
 export KUBECONFIG=$pki/admin.conf API_URL=$api_url CA=$pki/ca.crt ADMIN_TOKEN=$(cat "$pki/admin.token")
-export KUBERNETES_BIN=$bin
+export KUBERNETES_BIN=$bin KUBECACHEDIR=$run/kubectl-cache
 ENV
 apiserver_flags=(
   --allow-privileged=true --authorization-mode=Node,RBAC --enable-admission-plugins=NodeRestriction
