@@ -148,8 +148,9 @@ test('a permissive pod stops inspecting when the last sidecar of 0.2 is gone, an
 test('40 clients that stop reading a large answer keep each sidecar within its memory request', async (t) => {
   const server = await lab.addPod('application');
   lab.table.change([rowOf(server.service, 8080, ['bulk'])]);
-  const sidecars = [await lab.inject(server, 'bulk', 'strict'), webSidecar];
-  await sidecars[0]?.started();
+  const called = await lab.inject(server, 'bulk', 'strict');
+  await called.started();
+  const sidecars = [called, webSidecar];
   const privateMib = ({ pid }: LabSidecar) =>
     Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024;
   const before = sidecars.map(privateMib);
@@ -159,22 +160,18 @@ for client in clients: client.sendall(b"GET /bulk HTTP/1.0\\r\\n\\r\\n")
 sys.stdin.read()`;
   const clients = web.spawn('python3', '-c', script);
   t.after(() => clients.kill());
-  await eventually('both sidecars have stopped reading each answer', async () => {
-    const paused = await Promise.all(
-      sidecars.map(async (one, at) => {
-        const cluster = at === 0 ? '"application"' : '"mesh"';
-        const count = (name: string) =>
-          one.metric(`cluster_upstream_flow_control_${name}_reading_total`, cluster);
-        const resumed = await count('resumed');
-        return (await count('paused')) - resumed;
-      }),
-    );
-    assert.ok(
-      paused.every((count) => count >= 40),
-      paused.join(),
-    );
-    return true;
-  });
+  // Envoy pauses and resumes many times while the kernel's buffers grow, and its own are fullest at the end.
+  let lastBytes = 0;
+  await eventually(
+    'the called sidecar has stopped reading each answer',
+    async () => {
+      const count = (name: string) => called.metric(`cluster_upstream_cx_${name}`, '"application"');
+      const previous = lastBytes;
+      lastBytes = await count('rx_bytes_total');
+      return when((await count('active')) === 40 && lastBytes > 0 && lastBytes === previous);
+    },
+    { everyMs: 1_000 },
+  );
   const growth = sidecars.map((one, at) => privateMib(one) - (before[at] ?? 0));
   t.diagnostic(`MiB: ${growth.map(Math.round).join(' and ')}`);
   // A sidecar requests 48 MiB, and takes 21 when it is idle.
@@ -182,7 +179,7 @@ sys.stdin.read()`;
     growth.every((mib) => mib < 48 - 21),
     growth.join(),
   );
-  sidecars[0]?.stop();
+  called.stop();
 });
 
 test('without the agent, known destinations stay mTLS, and a permissive sidecar calls an unknown pod in plaintext', async () => {

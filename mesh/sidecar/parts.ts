@@ -49,7 +49,7 @@ export const unlimited = 2 ** 31 - 1;
  * What Envoy buffers for each direction of a connection before it stops reading. Its default is 1 MiB. It reads up to 128 KiB
  * at once, so with a lower limit it would pause and resume after each read of a bulk transfer.
  */
-export const bufferBytes = 160 * 1024;
+export const bufferBytes = 128 * 1024;
 /** Replaces an application's own keepalives, which reach only its sidecar. */
 export const networkKeepalive = { keepalive_time: 60, keepalive_interval: 15, keepalive_probes: 5 };
 /** Keeps the conntrack entry alive, and triggers another reset if the rules dropped the first. */

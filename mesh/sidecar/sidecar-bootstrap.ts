@@ -161,7 +161,8 @@ function directCluster(name: string, more: EnvoyMessage = {}): EnvoyMessage {
 
 /** The bootstrap extension without which Envoy has no internal listeners. */
 export const internalListeners = extension('bootstrap.internal_listener', 'InternalListener', {
-  buffer_size_kb: bufferBytes / 1024,
+  // A connection that is not read fills this buffer as well as those on both sides of it.
+  buffer_size_kb: 96,
 });
 
 /** Returns the cluster that hands connections, with their filter state, to an internal listener. */
