@@ -163,12 +163,15 @@ sys.stdin.read()`;
   // Envoy pauses and resumes many times while the kernel's buffers grow, and its own are fullest at the end.
   let lastBytes = 0;
   await eventually(
-    'the called sidecar has stopped reading each answer',
+    'both sidecars have stopped reading each answer',
     async () => {
-      const count = (name: string) => called.metric(`cluster_upstream_cx_${name}`, '"application"');
+      const flow = (name: string) =>
+        webSidecar.metric(`cluster_upstream_flow_control_${name}_reading_total`, '"mesh"');
+      const resumed = await flow('resumed');
+      const paused = (await flow('paused')) - resumed;
       const previous = lastBytes;
-      lastBytes = await count('rx_bytes_total');
-      return when((await count('active')) === 40 && lastBytes > 0 && lastBytes === previous);
+      lastBytes = await called.metric('cluster_upstream_cx_rx_bytes_total', '"application"');
+      return when(paused >= 40 && lastBytes === previous);
     },
     { everyMs: 1_000 },
   );

@@ -161,7 +161,8 @@ function directCluster(name: string, more: EnvoyMessage = {}): EnvoyMessage {
 
 /** The bootstrap extension without which Envoy has no internal listeners. */
 export const internalListeners = extension('bootstrap.internal_listener', 'InternalListener', {
-  // A connection that is not read fills this buffer as well as those on both sides of it.
+  // A stalled connection fills this buffer as well as those on both sides of it.
+  // A size below `bufferBytes` saves memory, at no measurable cost in CPU.
   buffer_size_kb: 96,
 });
 
