@@ -34,6 +34,8 @@ const bans: DummyRuleMap = {
   ],
 };
 
+const noBans: DummyRuleMap = Object.fromEntries(Object.keys(bans).map((rule) => [rule, 'off']));
+
 /** With the category `correctness`, these cover typescript-eslint's set `strictTypeChecked`. */
 const strict: DummyRuleMap = {
   'no-array-constructor': 'error',
@@ -82,6 +84,8 @@ const strict: DummyRuleMap = {
   'typescript/use-unknown-in-catch-callback-variable': 'error',
   'prefer-const': 'error',
   eqeqeq: 'error',
+  // Without options, the rule would ignore names that start with an underscore.
+  'no-unused-vars': ['error', { args: 'after-used' }],
   'typescript/ban-ts-comment': ['error', { minimumDescriptionLength: 10 }],
   // `void promise` marks a promise that handles its own rejection. A bare promise is an error.
   'typescript/no-confusing-void-expression': ['error', { ignoreArrowShorthand: true }],
@@ -134,6 +138,7 @@ export default defineConfig({
       },
     },
     // Exceptions for the folders that wrap a banned API, and for tests and tools.
+    { files: ['common/clock/**'], rules: noBans },
     {
       files: [
         '*/{main,program}.ts',
@@ -143,11 +148,11 @@ export default defineConfig({
         'testcontainers/**',
         '**/*.test.ts',
       ],
-      rules: banGlobals('console'),
+      rules: banGlobals('setTimeout', 'console'),
     },
     {
-      files: ['common/clock/**', 'scripts/**', 'bench/**', 'integration/**', 'oxlint.config.ts'],
-      rules: Object.fromEntries(Object.keys(bans).map((rule) => [rule, 'off'])),
+      files: ['scripts/**', 'bench/**', 'integration/**', 'oxlint.config.ts'],
+      rules: noBans,
     },
   ],
 });

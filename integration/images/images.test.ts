@@ -65,7 +65,7 @@ for (const program of ['server', 'agent'] as const) {
   test(`the ${program} image contains no build tools or tests`, async () => {
     const packages = await inImage('ls /opt/sigil/node_modules');
     assert.match(packages, /^koffi$/m);
-    assert.doesNotMatch(packages, /^(typescript|eslint|testcontainers|node-linux-.*)$/m);
+    assert.doesNotMatch(packages, /^(typescript|oxlint|testcontainers|node-linux-.*)$/m);
     assert.equal(await inImage('find /opt/sigil -name "*.test.*" -path "*sigil/dist*"'), '');
   });
 }

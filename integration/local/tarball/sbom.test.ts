@@ -13,7 +13,7 @@ test('the SBOM lists the installed and the bundled libraries, and no development
     [],
   );
   assert.deepEqual(
-    names.filter((name) => ['eslint', 'testcontainers'].includes(name)),
+    names.filter((name) => ['oxlint', 'testcontainers'].includes(name)),
     [],
   );
 });
