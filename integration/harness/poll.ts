@@ -32,9 +32,9 @@ export async function eventually<T>(
     if (spentMs > deadlineMs) {
       throw new Error(`after ${Math.round(spentMs)} ms still not: ${what}`, { cause });
     }
-    // Pause three times as long as the check took, so that a check that starts a program does not
-    // starve what it waits for.
-    await sleep(Math.max(everyMs, Math.min(1_000, 3 * (performance.now() - askedAt))));
+    // A slow check usually starts a program. A longer pause keeps it from starving what it waits for.
+    const tookMs = performance.now() - askedAt;
+    await sleep(Math.max(everyMs, Math.min(1_000, tookMs < 50 ? tookMs : 3 * tookMs)));
   }
 }
 
