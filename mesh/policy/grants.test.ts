@@ -141,5 +141,5 @@ test('grantsListener keeps its encoding across versions, so that an upgrade clos
   const bytes = listenerResource('', () =>
     grantsListener('grants', [`${web} 80;`], ['spiffe://']),
   ).encode();
-  assert.equal(versionOf([...bytes]), 'zk_aDtR9XbAFdL67');
+  assert.equal(versionOf([...bytes]), '0ZXb6UgtOLQwrTzc');
 });

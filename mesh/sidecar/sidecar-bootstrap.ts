@@ -162,8 +162,8 @@ function directCluster(name: string, more: EnvoyMessage = {}): EnvoyMessage {
 /** The bootstrap extension without which Envoy has no internal listeners. */
 export const internalListeners = extension('bootstrap.internal_listener', 'InternalListener', {
   // A stalled connection fills this buffer as well as those on both sides of it.
-  // A size below `bufferBytes` saves memory, at no measurable cost in CPU.
-  buffer_size_kb: 96,
+  // A size below `bufferBytes` saves that memory, and costs a bulk transfer about 3 % more CPU.
+  buffer_size_kb: 64,
 });
 
 /** Returns the cluster that hands connections, with their filter state, to an internal listener. */
