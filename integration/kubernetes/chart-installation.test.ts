@@ -110,7 +110,7 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
     assert.equal(await follow('stat -c %a "$BACKUP"'), '600\n');
     await underTraffic(async () => {
       await follow(`kubectl -n sigil exec sigil-server-0 -- sh -ec 'cd /var/lib/sigil; rm datastore.sqlite3*; echo lost >keys.json'
-        kubectl -n sigil delete pod sigil-server-0`);
+        kubectl -n sigil delete pod sigil-server-0 --wait=false`);
       await eventually('the server fails', async () => {
         const restarts = '.status.containerStatuses[0].restartCount';
         return when(

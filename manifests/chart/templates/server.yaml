@@ -1,6 +1,7 @@
 {{- $server := .Values.server }}
 {{- $hasVault := eq (include "sigil.keyManager" .) "hashicorp_vault" }}
 {{- $needsPodName := ($server.keyManager).identifier | default "" | contains "${POD_NAME}" }}
+{{- $podLabels := empty $server.maintenance | not | ternary (dict "app.kubernetes.io/component" "maintenance") dict }}
 {{- if $server.enabled }}
 apiVersion: v1
 kind: Service
@@ -54,7 +55,7 @@ spec:
     matchLabels: { app.kubernetes.io/name: sigil-server }
   template:
     metadata:
-      {{- include "sigil.podMetadata" (list . $server "sigil-server" (dict "kubectl.kubernetes.io/default-container" "sigil-server" "checksum/config" (include "sigil.checksum" (list . "server")))) | nindent 6 }}
+      {{- include "sigil.podMetadata" (list . (merge (dict "podLabels" $podLabels) $server) "sigil-server" (dict "kubectl.kubernetes.io/default-container" "sigil-server" "checksum/config" (include "sigil.checksum" (list . "server")))) | nindent 6 }}
     spec:
       serviceAccountName: sigil-server
       {{- include "sigil.pod" (list . $server) | nindent 6 }}
