@@ -142,7 +142,7 @@ export async function startCluster(tier: 1 | 2, options: ClusterOptions = {}): P
       const documents = objects.map((object) =>
         typeof object === 'string' ? object : JSON.stringify(object),
       );
-      // A patch by kubectl's built-in types is the same, and saves half a second of CPU.
+      // Parsing the OpenAPI schema for a patch takes half a second of CPU. Built-in types suffice.
       await kubectl(['apply', '--openapi-patch=false', '-f', '-'], documents.join('\n---\n'));
     },
     async withoutApiServer(work) {

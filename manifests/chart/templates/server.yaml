@@ -1,7 +1,9 @@
 {{- $server := .Values.server }}
 {{- $hasVault := eq (include "sigil.keyManager" .) "hashicorp_vault" }}
 {{- $needsPodName := ($server.keyManager).identifier | default "" | contains "${POD_NAME}" }}
-{{- $podLabels := empty $server.maintenance | not | ternary (dict "app.kubernetes.io/component" "maintenance") dict }}
+{{- /* The restore steps in docs/helm.md tell the maintenance pod from the server's pod by this label. */}}
+{{- $podLabels := dict }}
+{{- if $server.maintenance }}{{ $podLabels = dict "app.kubernetes.io/component" "maintenance" }}{{ end }}
 {{- if $server.enabled }}
 apiVersion: v1
 kind: Service
