@@ -305,7 +305,8 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
     await sigil.agent('healthcheck', '-socketPath', '/run/spire/agent-sockets/api.sock');
 
     // The next CA is Sigil's own root, and a new pod gets its socket and identity.
-    const roots = async () => (await sigil.server('bundle', 'show')).match(/BEGIN/g)?.length;
+    const roots = async () =>
+      (await sigil.server('bundle', 'show')).match(/BEGIN CERTIFICATE/g)?.length;
     assert.equal(await roots(), 1);
     await sigil.server('localauthority', 'x509', 'prepare');
     await eventually('the bundle has both roots', async () => when((await roots()) === 2));

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { X509Certificate } from 'node:crypto';
+import { decodePem } from '../../common/x509/pem.ts';
 import { eventually, when } from '../harness/poll.ts';
 import type { VirtualMachine } from './virtual-machine.ts';
 
@@ -79,8 +79,8 @@ async function secretsOf(admin: Admin): Promise<Secret[]> {
   assert.notEqual(configs.length, 0);
   return configs.map(({ secret }) => {
     const certificates = [...JSON.stringify(secret).matchAll(/"inline_bytes":"(.*?)"/g)]
-      .flatMap(([, base64 = '']) => atob(base64).match(/-----BEGIN CERT[^]*?END.*/g) ?? [])
-      .map((pem) => new X509Certificate(pem).raw);
+      .flatMap(([, base64 = '']) => decodePem(atob(base64), 'CERTIFICATE'))
+      .map(({ der }) => Buffer.from(der));
     return {
       isSvid: 'tls_certificate' in secret,
       mentions: (id) => certificates.some((der) => der.includes(id, 0, 'hex')),
