@@ -8,3 +8,9 @@ export function seededRandom(seed: number): (bound: number) => number {
     return ((value ^ (value >>> 14)) >>> 0) % bound;
   };
 }
+
+/** Returns bytes that look random and are the same in every run. Truly random ones can happen to start a valid message. */
+export function noise(length: number): Buffer {
+  const random = seededRandom(length);
+  return Buffer.from(Array.from({ length }, () => random(256)));
+}

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import { suite, test } from 'node:test';
 import { defaultLimits } from '../../common/rpc/limits.ts';
 import { RpcError } from '../../common/rpc/client/rpc-error.ts';
 import { serveUnary } from '../../common/rpc/serve.ts';
+import { noise } from '../random.ts';
 import {
   ask,
   chat,
@@ -39,13 +39,10 @@ export function transportHostileSuite(name: string, transport: TransportUnderTes
 
 function hostilePeers(transport: TransportUnderTest): void {
   const garbage: readonly [string, Buffer][] = [
-    ['random bytes', randomBytes(64 * 1024)],
+    ['random bytes', noise(64 * 1024)],
     ['HTTP/1.1', Buffer.from('GET / HTTP/1.1\r\nhost: a\r\n\r\n')],
     ['TLS', Buffer.from('16030100c8010000c403', 'hex')],
-    [
-      'a preface and then random bytes',
-      Buffer.concat([Buffer.from(http2Preface), randomBytes(4096)]),
-    ],
+    ['a preface and then random bytes', Buffer.concat([Buffer.from(http2Preface), noise(4096)])],
     [
       'a preface and then a frame that is too large',
       Buffer.concat([

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { suite, test, type TestContext } from 'node:test';
@@ -8,6 +7,7 @@ import { defaultLimits } from '../../common/rpc/limits.ts';
 import type { RpcChannel } from '../../common/rpc/client/rpc-channel.ts';
 import { RecordedMetrics } from '../envoy/envoy-service.ts';
 import type { FakeClock } from '../fake-clock.ts';
+import { noise } from '../random.ts';
 import {
   ask,
   chat,
@@ -41,7 +41,7 @@ function slowPeers(transport: TransportUnderTest): void {
     const socket = await connectRaw(context, address);
     // The start of a 512-byte ClientHello that is never completed.
     socket.write(Buffer.from('160301020001000201fc0303', 'hex'));
-    await drip(socket, clock, defaultLimits.tlsHandshakeMs, () => randomBytes(1));
+    await drip(socket, clock, defaultLimits.tlsHandshakeMs, () => noise(1));
     await waitForClose(socket);
     await assertServed(dial({}));
   });
@@ -110,7 +110,7 @@ function malformedInput(transport: TransportUnderTest): void {
     const socket = connectTls({ socket: raw, rejectUnauthorized: false, ALPNProtocols: ['h2'] });
     socket.on('error', () => undefined).resume();
     await once(socket, 'secureConnect');
-    raw.write(randomBytes(4096));
+    raw.write(noise(4096));
     await waitForClose(raw);
     await assertServed(dial({}));
   });

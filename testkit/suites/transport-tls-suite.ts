@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import { suite, test } from 'node:test';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
 import { systemClock } from '../../common/clock/clock.ts';
@@ -9,6 +8,7 @@ import type { RpcChannel } from '../../common/rpc/client/rpc-channel.ts';
 import { RpcError } from '../../common/rpc/client/rpc-error.ts';
 import type { TlsCredentials } from '../../common/rpc/server/tls-listener.ts';
 import { createTestCa } from '../pki/test-ca.ts';
+import { noise } from '../random.ts';
 import {
   ask,
   chat,
@@ -220,12 +220,9 @@ function connections(transport: TransportUnderTest): void {
   });
 
   const garbage: readonly [string, Buffer][] = [
-    ['random bytes', randomBytes(16_384)],
+    ['random bytes', noise(16_384)],
     ['HTTP/2 without TLS', Buffer.from(http2Preface)],
-    [
-      'a TLS record of garbage',
-      Buffer.concat([Buffer.from('1603010200', 'hex'), randomBytes(512)]),
-    ],
+    ['a TLS record of garbage', Buffer.concat([Buffer.from('1603010200', 'hex'), noise(512)])],
   ];
   for (const [what, bytes] of garbage) {
     test(`a peer that sends ${what} is disconnected without affecting others`, async (context) => {
@@ -240,7 +237,7 @@ function connections(transport: TransportUnderTest): void {
   test('garbage inside TLS ends only its own connection', async (context) => {
     const { address, dial } = await serveTls(context, transport);
     const socket = await handshake(context, address);
-    socket.write(randomBytes(4096));
+    socket.write(noise(4096));
     await waitForClose(socket);
     assert.equal(textOf(await dial({}).unary(ask, ping, deadline)), 'ping');
   });

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { after, before, test } from 'node:test';
+import { noise } from '../../../testkit/random.ts';
 import { startAgent, type RunningAgent } from '../../harness/agent.ts';
 import { accepts } from '../../harness/programs.ts';
 import { rawGrpc } from '../../harness/raw-grpc.ts';
@@ -36,7 +36,7 @@ const garbage: readonly (readonly [name: string, bytes: Buffer])[] = [
     'a frame that claims 16 MB',
     Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\xff\xff\xff\x00', 'latin1'),
   ],
-  ['64 kB of noise', randomBytes(65_536)],
+  ['64 kB of noise', noise(65_536)],
 ];
 
 test('garbage on the sockets and the server port does not affect other clients', async () => {
