@@ -5,7 +5,13 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { eventually, hangDeadlineMs } from '../harness/poll.ts';
-import { startCluster, type Cluster, type Image, type Node } from './cluster/cluster.ts';
+import {
+  commandDeadlineMs,
+  startCluster,
+  type Cluster,
+  type Image,
+  type Node,
+} from './cluster/cluster.ts';
 import { imagesOfManifests } from './images-of-manifests.ts';
 
 const run = promisify(execFile);
@@ -93,12 +99,9 @@ export class Deployment {
     return this.kubectl('apply', '-k', file(folder));
   }
 
-  /**
-   * Runs commands from the manual on the node, in the repository root, and returns their output.
-   */
-  async follow(commands: string): Promise<string> {
-    const cwd = file('../..');
-    return (await run(this.cluster.node.nsexec, ['bash', '-euc', commands], { cwd })).stdout;
+  /** Runs commands from the manual on the node, and returns their output. */
+  follow(commands: string): Promise<string> {
+    return this.onNode('bash', '-euc', commands);
   }
 
   /** Creates a namespace and waits for its default service account, which admission requires of pods. */
@@ -109,9 +112,10 @@ export class Deployment {
     );
   }
 
-  /** Runs a command on the node and returns what it prints. */
+  /** Runs a command on the node, in the repository root, and returns what it prints. */
   async onNode(...command: readonly string[]): Promise<string> {
-    return (await run(this.cluster.node.nsexec, [...command])).stdout;
+    const options = { cwd: file('../..'), timeout: commandDeadlineMs };
+    return (await run(this.cluster.node.nsexec, command, options)).stdout;
   }
 
   /** Gives all agents the alias that manually created entries use as their parent. */

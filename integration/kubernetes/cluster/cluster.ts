@@ -12,6 +12,9 @@ import { eventually, when } from '../../harness/poll.ts';
 const run = promisify(execFile);
 const script = (name: string) => new URL(name, import.meta.url).pathname;
 
+/** Ends a command that hangs, so that its test names it. Above the 10 minutes that a `helm` command may wait by itself. */
+export const commandDeadlineMs = 660_000;
+
 /** Kubelets before 1.37 do not enable the Pods API by default, so the agent polls them. */
 export const hasPodsApi =
   Number(/^v1\.(\d+)/.exec(process.env['SIGIL_KUBERNETES_VERSION'] ?? 'v1.37.2')?.[1]) >= 37;
@@ -122,6 +125,7 @@ export async function startCluster(tier: 1 | 2, options: ClusterOptions = {}): P
         KUBECACHEDIR: environment.get('KUBECACHEDIR'),
       },
       maxBuffer: 64 * 1024 * 1024,
+      timeout: commandDeadlineMs,
     };
     const command = `${String(environment.get('KUBERNETES_BIN'))}/kubectl`;
     const running =
