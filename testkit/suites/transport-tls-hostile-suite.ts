@@ -41,7 +41,7 @@ function slowPeers(transport: TransportUnderTest): void {
     const socket = await connectRaw(context, address);
     // The start of a 512-byte ClientHello that is never completed.
     socket.write(Buffer.from('160301020001000201fc0303', 'hex'));
-    await drip(socket, clock, defaultLimits.tlsHandshakeMs, () => noise(1));
+    await drip(socket, clock, defaultLimits.tlsHandshakeMs, () => Buffer.of(0));
     await waitForClose(socket);
     await assertServed(dial({}));
   });

@@ -2,6 +2,7 @@ import { transportEndingsSuite } from '../../../testkit/suites/transport-endings
 import { transportHostileSuite } from '../../../testkit/suites/transport-hostile-suite.ts';
 import { transportPeersSuite } from '../../../testkit/suites/transport-peers-suite.ts';
 import { transportSuite } from '../../../testkit/suites/transport-suite.ts';
+import { transportTlsConnectionsSuite } from '../../../testkit/suites/transport-tls-connections-suite.ts';
 import { transportTlsHostileSuite } from '../../../testkit/suites/transport-tls-hostile-suite.ts';
 import { transportTlsSuite } from '../../../testkit/suites/transport-tls-suite.ts';
 import { dialTls, dialUnix } from '../client/rpc-channel.ts';
@@ -18,4 +19,5 @@ transportEndingsSuite('own', own);
 transportHostileSuite('own', own);
 transportPeersSuite('own', own);
 transportTlsSuite('own', own);
+transportTlsConnectionsSuite('own', own);
 transportTlsHostileSuite('own', own);
