@@ -12,7 +12,7 @@ import { eventually, when } from '../../harness/poll.ts';
 const run = promisify(execFile);
 const script = (name: string) => new URL(name, import.meta.url).pathname;
 
-/** Ends a command that hangs, so that its test names it. Above the 10 minutes that a `helm` command may wait by itself. */
+/** A command is killed after this time, and the error names it. It exceeds the `--timeout 10m` that tests give to `helm`. */
 export const commandDeadlineMs = 660_000;
 
 /** Kubelets before 1.37 do not enable the Pods API by default, so the agent polls them. */
