@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { dirname } from 'node:path';
 import { after, afterEach, before, suite, test, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { helmPath } from '../../scripts/chart/render.ts';
 import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
 import { Deployment } from '../kubernetes/deployment.ts';
 import { startTraffic } from '../kubernetes/traffic.ts';
-import { eventually, when } from '../harness/poll.ts';
+import { eventually } from '../harness/poll.ts';
 import { prerequisite } from '../harness/prerequisite.ts';
 import { followTutorial } from '../harness/tutorial.ts';
 import { readPage } from '../harness/page.ts';
@@ -497,6 +498,12 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
     test('without the server calls continue, a new pod of a known account starts, and identities last for hours', async (t) => {
       await storeIsMeshed(t);
       await bankRuns(t);
+      const startPod = async (name: string) => {
+        await apply(object('Pod', `bank/${name}`, podSpec([box()], { nodeName: 'n2' })));
+        await podIsReady('bank', name);
+      };
+      // An agent knows only the accounts of pods on its own node.
+      await startPod('known');
       await underLoad(t, async () => {
         await sh('kubectl -n sigil scale statefulset sigil-server --replicas=0');
         try {
@@ -509,12 +516,8 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
             Date.parse(horizons[0]?.identity_lost_at ?? '') - Date.now() > 3 * 3_600_000,
             JSON.stringify(horizons),
           );
-          const endMs = performance.now() + outageMs;
-          await eventually('the outage is over', () => when(performance.now() >= endMs), {
-            everyMs: 1_000,
-          });
-          await apply(object('Pod', 'bank/late', podSpec([box()], { nodeName: 'n2' })));
-          await podIsReady('bank', 'late');
+          await sleep(outageMs);
+          await startPod('late');
           assert.match(await get('bank', 'late', 'ledger'), /answer/);
         } finally {
           await sh('kubectl -n sigil scale statefulset sigil-server --replicas=1');
