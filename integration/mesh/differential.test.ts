@@ -2,10 +2,10 @@
 // addresses and termination. docs/mesh.md lists each difference that is allowed here.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { markedKey } from '../../mesh/destinations/table.ts';
-import { podRowOf, rowOf } from '../../testkit/mesh/mesh.ts';
+import { markedKey, policyKey } from '../../mesh/destinations/table.ts';
+import { idOf, podRowOf, rowOf } from '../../testkit/mesh/mesh.ts';
 import type { LabPod } from './lab-network.ts';
-import { Lab } from './lab.ts';
+import { Lab, type LabSidecar } from './lab.ts';
 import {
   clientResetsAfterData,
   missesEndOfLargeStream,
@@ -19,15 +19,30 @@ const scripts = randomScripts(Number(process.env['SIGIL_SEED'] ?? 1), 20_000);
 const closedPorts = (['service', 'service6', 'address', 'address6'] as const).map(
   (via): Script => ({ via, port: 19_999, client: [['send', 100], ['drain']], server: [] }),
 );
-const pods = {} as Record<'plaintext' | 'meshed' | 'outside' | 'permissive' | 'strict', LabPod>;
+/** A policy selects `restricted`. The other two take mTLS on the direct chain. */
+const servers = ['permissive', 'strict', 'restricted'] as const;
+const pods = {} as Record<'plaintext' | 'meshed' | 'outside' | (typeof servers)[number], LabPod>;
+const sidecars: Record<string, LabSidecar> = {};
 let expected: Awaited<ReturnType<typeof play>>;
 
 before(async () => {
-  for (const name of ['plaintext', 'meshed', 'outside', 'permissive', 'strict'] as const)
+  for (const name of ['plaintext', 'meshed', 'outside', ...servers] as const)
     pods[name] = await lab.addPod();
   lab.table.change([
     { key: markedKey, all_sidecars_marked: true },
-    ...(['permissive', 'strict'] as const).flatMap((name) => {
+    {
+      key: policyKey('shop'),
+      enforced: {
+        policies: [
+          {
+            name: 'restricted',
+            selector: [{ key: 'restricted', operator: 'Exists', values: [] }],
+            rules: [{ callers: [idOf('meshed')], ports: [] }],
+          },
+        ],
+      },
+    },
+    ...servers.flatMap((name) => {
       const { address, address6, service, service6 } = pods[name];
       const services = [...scripts, ...closedPorts].flatMap(({ port }) =>
         [service, service6].map((one) => rowOf(one, port, [name])),
@@ -36,12 +51,14 @@ before(async () => {
     }),
   ]);
   await lab.startAgent();
-  const sidecars = [
-    await lab.inject(pods.meshed, 'meshed', 'permissive'),
-    await lab.inject(pods.permissive, 'permissive', 'permissive'),
-    await lab.inject(pods.strict, 'strict', 'strict'),
-  ];
-  for (const sidecar of sidecars) await sidecar.started();
+  for (const name of ['meshed', ...servers] as const)
+    sidecars[name] = await lab.inject(
+      pods[name],
+      name,
+      name === 'strict' ? 'strict' : 'permissive',
+      { labels: { [name]: '' } },
+    );
+  for (const sidecar of Object.values(sidecars)) await sidecar.started();
   expected = await play(scripts, pods.plaintext, pods.outside);
 });
 after(() => lab.stop());
@@ -84,7 +101,7 @@ test('the scripts give the same result twice without the mesh, and cover every k
   assert.ok(expected.every(({ server }) => server?.peer?.startsWith('client address')));
 });
 
-for (const mode of ['permissive', 'strict'] as const) {
+for (const mode of servers) {
   test(`a meshed client and a ${mode} server observe the same over mTLS as without the mesh`, async () => {
     await assertSameAsWithoutMesh(pods.meshed, pods[mode]);
     for (const { port } of scripts)
@@ -92,6 +109,11 @@ for (const mode of ['permissive', 'strict'] as const) {
     assert.deepEqual(
       lab.seen.filter(({ outcome }) => outcome !== 'mtls'),
       [],
+    );
+    const throughGrants = await sidecars[mode]!.metric('cluster_upstream_cx_total', '"grants"');
+    assert.ok(
+      mode === 'restricted' ? throughGrants >= scripts.length : throughGrants === 0,
+      `${throughGrants} calls passed the grants listener`,
     );
   });
 }
@@ -123,7 +145,7 @@ test('a strict server gets no connection from a plaintext client, and the client
 });
 
 test("a closed port refuses a plaintext client, and closes a meshed client's connection without data", async () => {
-  for (const to of [pods.outside, pods.permissive, pods.strict]) {
+  for (const to of [pods.outside, ...servers.map((name) => pods[name])]) {
     for (const { client } of await play(closedPorts, pods.plaintext, to, 'absent'))
       assert.equal(client?.end, 'refused');
     for (const { client } of await play(closedPorts, pods.meshed, to, 'absent'))

@@ -136,6 +136,56 @@ test('a label change that leaves a policy opens the pod, and one that rejoins it
   assert.deepEqual([await answers(web), await answers(webhook)], [true, false]);
 });
 
+const throughGrants = () => ordersSidecar.metric('cluster_upstream_cx_total', '"grants"');
+
+/** Takes the pod out of its policy, and returns a connection on the direct chain. */
+async function openDirect(from: LabPod) {
+  await applyAndWait(() => ordersSidecar.setLabels({ app: 'other' }));
+  return eventually('a call bypasses the grants listener', async () => {
+    const baseline = await throughGrants();
+    lab.seen.length = 0;
+    const connection = await open(from);
+    assert.equal(await throughGrants(), baseline);
+    return connection;
+  });
+}
+
+test('the direct chain keeps its connections through a restart of the agent and a policy that allows them', async () => {
+  const early = await openDirect(webhook);
+  await lab.stopAgent();
+  assert.deepEqual([await answers(webhook), await early('agent down')], [true, 'agent down']);
+  await lab.startAgent();
+  await applyAndWait(() => {
+    lab.table.change([policyRow(allow('webhook'), allow('plaintext'))]);
+    ordersSidecar.setLabels({ app: 'orders' });
+  });
+  const baseline = await throughGrants();
+  await eventually('new calls pass the grants listener', async () =>
+    when((await answers(webhook)) && (await throughGrants()) > baseline),
+  );
+  await drained();
+  assert.deepEqual([await early('allowed'), await answers(web)], ['allowed', false]);
+});
+
+test('a policy that denies a caller on the direct chain closes that chain, and no other connection', async () => {
+  const early = await openDirect(webhook);
+  const plaintext = await open(unmeshed);
+  await applyAndWait(() => {
+    lab.table.change([policyRow(allow('web'), allow('webhook'), allow('plaintext'))]);
+    ordersSidecar.setLabels({ app: 'orders' });
+  });
+  const baseline = await throughGrants();
+  const late = await open(web);
+  assert.equal(await throughGrants(), baseline + 1);
+  assert.equal(await early('allowed'), 'allowed');
+
+  await enforce(allow('web'), allow('plaintext'));
+  assert.equal(await early(), undefined);
+  assert.deepEqual([await late('after'), await plaintext('after')], ['after', 'after']);
+  assert.deepEqual([await answers(web), await answers(webhook)], [true, false]);
+  await enforce(allow('web', 7000));
+});
+
 test('without the agent a new permissive pod serves, unless a policy selected it at admission', async () => {
   await lab.stopAgent();
   const [free, selected] = [await lab.addPod('application'), await lab.addPod('application')];

@@ -6,7 +6,8 @@ import { plaintextCaller, type ResolvedPolicy } from './decision.ts';
 
 /** The caller of a plaintext connection to a strict port. No grant matches it. */
 export const refusedCaller = 'refused';
-const anyIdentity = 'spiffe://';
+/** The grant for every mTLS caller. */
+export const anyIdentity = 'spiffe://';
 
 /**
  * Returns the grants of a pod that no enforcing policy selects. A sidecar that verifies federated callers passes its

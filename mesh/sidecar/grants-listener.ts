@@ -1,4 +1,5 @@
-import { typedConfig, type EnvoyMessage } from '../../envoy/messages.ts';
+import type { EnvoyMessage } from '../../envoy/messages.ts';
+import { matchInput, useChain } from './chain-matcher.ts';
 import {
   accessLog,
   bufferBytes,
@@ -39,21 +40,7 @@ export function grantsListener(
   retired: readonly string[] = [],
 ): EnvoyMessage {
   // Envoy refuses an empty map.
-  const actions = ['nobody', ...active].map(
-    (grant) =>
-      [
-        prefixOf(grant),
-        {
-          action: {
-            name: 'chain',
-            typed_config: typedConfig('google.protobuf.StringValue', { value: grant }),
-          },
-        },
-      ] as const,
-  );
-  const input = typedConfig('envoy.extensions.matching.common_inputs.network.v3.FilterStateInput', {
-    key: handover.call,
-  });
+  const actions = ['nobody', ...active].map((grant) => [prefixOf(grant), useChain(grant)] as const);
   return {
     name,
     stat_prefix: name,
@@ -62,7 +49,7 @@ export function grantsListener(
     listener_filters: [extension('filters.listener.original_dst', 'OriginalDst')],
     filter_chain_matcher: {
       matcher_tree: {
-        input: { name: 'call', typed_config: input },
+        input: matchInput('FilterStateInput', { key: handover.call }),
         prefix_match_map: { map: Object.fromEntries(actions) },
       },
     },
@@ -76,7 +63,12 @@ export function grantsListener(
   };
 }
 
-const tags = { custom_tags: [...callTags, { tag: 'grant', value: '%FILTER_CHAIN_NAME%' }] };
+/** Returns the access log's tags for a call that this grant admitted. */
+export function grantTags(grant: string): EnvoyMessage {
+  return { custom_tags: [...callTags, { tag: 'grant', value: grant }] };
+}
+
+const tags = grantTags('%FILTER_CHAIN_NAME%');
 const filters = [
   setState([useCluster(readState(handover.cluster))]),
   tcpProxy(sidecar.clusters.application, 'application', {

@@ -5,7 +5,8 @@
 import { socketAddress, type EnvoyMessage } from '../../envoy/messages.ts';
 import { unrestrictedGrants } from '../policy/grants.ts';
 import { grantsListener } from './grants-listener.ts';
-import { inboundListener, originalDestination, type InboundOptions } from './inbound-listener.ts';
+import type { InboundOptions } from './inbound-chains.ts';
+import { inboundListener, originalDestination } from './inbound-listener.ts';
 import {
   accessLog,
   bufferBytes,
@@ -69,7 +70,12 @@ export function sidecarBootstrap(options: SidecarOptions): EnvoyMessage {
       ],
     },
     bootstrap_extensions: [internalListeners],
-    dynamic_resources: { lds_config: served, cds_config: served },
+    // Envoy fetches a filter chain only on the aggregated stream, so that stream carries the direct chain and nothing else.
+    dynamic_resources: {
+      lds_config: served,
+      cds_config: served,
+      ads_config: served['api_config_source'],
+    },
     static_resources: {
       listeners: [
         inboundListener({ ...options, fetchTimeout }),

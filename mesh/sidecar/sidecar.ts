@@ -25,6 +25,8 @@ export const sidecar = {
   grants: 'grants',
   /** Replaces `grants` until the agent has sent them, in a pod that does not wait for its policies. */
   unrestricted: 'unrestricted',
+  /** The served filter chain that bypasses `grants` while they admit every mTLS caller. */
+  directChain: 'mesh direct',
   /** The filters whose configuration the agent serves; see `mesh/xds/session.ts`. */
   filters: {
     destinations: 'destinations',

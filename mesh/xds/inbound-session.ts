@@ -6,13 +6,18 @@ import { markedKey, policyKey, type Table } from '../destinations/table.ts';
 import { ruleAllows, selectPolicies, type ResolvedPolicy } from '../policy/decision.ts';
 import { GrantChains } from '../policy/grant-chains.ts';
 import { requestPolicy } from '../sidecar/http-filters.ts';
-import { grantsOf, parseCall } from '../policy/grants.ts';
+import { anyIdentity, grantsOf, parseCall } from '../policy/grants.ts';
 import { grantsListener } from '../sidecar/grants-listener.ts';
-import { originalDestination, tlsInspector } from '../sidecar/inbound-listener.ts';
-import { setState } from '../sidecar/parts.ts';
+import { directChain } from '../sidecar/inbound-chains.ts';
+import {
+  enforcementFilter,
+  originalDestination,
+  tlsInspector,
+} from '../sidecar/inbound-listener.ts';
 import { sidecar } from '../sidecar/sidecar.ts';
-import type { DeltaSource } from './delta-stream.ts';
-import { filterResource, listenerResource, typeUrls } from './resources.ts';
+import type { TlsIdentity } from '../sidecar/tls.ts';
+import type { DeltaRequest, DeltaSource } from './delta-stream.ts';
+import { chainResource, filterResource, listenerResource, typeUrls } from './resources.ts';
 
 export interface PolicyTarget {
   readonly httpPorts: readonly number[];
@@ -36,6 +41,10 @@ export class InboundSession {
   #active: ReadonlySet<string> = new Set();
   #retired: ReadonlySet<string> = new Set();
   #hasGrants = false;
+  /** The state of the grant for every mTLS caller, which the direct chain follows. Undefined until the grants are planned. */
+  #anyIdentity: 'active' | 'retired' | 'absent' | undefined;
+  /** True once the sidecar has accepted the latest direct chain. */
+  #hasDirectChain = false;
 
   constructor(namespace: string, table: Table, clock: Clock, wake: () => void) {
     this.#namespace = namespace;
@@ -61,8 +70,8 @@ export class InboundSession {
   grants(target: PolicyTarget): DeltaSource {
     return {
       typeUrl: typeUrls.listener,
-      onRequest: ({ response_nonce: nonce, error_detail: error }) => {
-        if (nonce === '' || error || this.#hasGrants) return;
+      onRequest: (request) => {
+        if (!isAck(request) || this.#hasGrants) return;
         this.#hasGrants = true;
         this.#wake();
       },
@@ -77,6 +86,7 @@ export class InboundSession {
           this.#clock.monotonic(),
         );
         [this.#active, this.#retired] = [new Set(active), new Set(retired)];
+        this.#followAnyIdentity();
         const version = ['', ...active, '', ...retired].join('\n');
         const listener = listenerResource(version, () =>
           grantsListener(sidecar.grants, active, retired),
@@ -89,6 +99,26 @@ export class InboundSession {
     };
   }
 
+  /** Serves the direct chain. It keeps its version, and so its connections, while the grant for every mTLS caller has a chain. */
+  directChain(own: TlsIdentity): DeltaSource {
+    return {
+      typeUrl: typeUrls.chain,
+      onRequest: (request) => {
+        if (!isAck(request) || this.#hasDirectChain) return;
+        this.#hasDirectChain = true;
+        this.#wake();
+      },
+      desired: () => {
+        if (this.#anyIdentity === undefined) return undefined;
+        const isGranted = this.#anyIdentity !== 'absent';
+        const chain = chainResource(isGranted ? 'granted' : 'closed', () =>
+          directChain(own, isGranted),
+        );
+        return { resources: new Map([[sidecar.directChain, chain]]) };
+      },
+    };
+  }
+
   /** Serves the filter that authorizes each request on an HTTP port. */
   httpPolicyFilter(target: PolicyTarget): DeltaSource {
     return filterSource(sidecar.filters.httpPolicy, () => {
@@ -97,11 +127,12 @@ export class InboundSession {
     });
   }
 
-  /** Serves an empty filter in place of the one that lets every caller in, once the sidecar has its grants. */
+  /** Replaces the filter that lets every caller in, once the sidecar has its grants. */
   enforcementFilter(): DeltaSource {
-    return filterSource(sidecar.filters.enforcement, () =>
-      this.#hasGrants ? setState([]) : undefined,
-    );
+    return filterSource(sidecar.filters.enforcement, () => {
+      const isDirect = this.#anyIdentity === 'active' && this.#hasDirectChain;
+      return this.#hasGrants ? enforcementFilter(isDirect ? 'direct' : 'grants') : undefined;
+    });
   }
 
   /** Serves the TLS inspector while sidecars without the mark may call, and otherwise a filter without effect. */
@@ -109,6 +140,16 @@ export class InboundSession {
     return filterSource(sidecar.filters.inspection, () =>
       this.#table.get(markedKey) ? originalDestination : tlsInspector,
     );
+  }
+
+  #followAnyIdentity(): void {
+    const unlessActive = this.#retired.has(anyIdentity) ? 'retired' : 'absent';
+    const state = this.#active.has(anyIdentity) ? 'active' : unlessActive;
+    if (state === this.#anyIdentity) return;
+    // A connection must not take the chain that is about to be replaced.
+    if (this.#anyIdentity === 'absent') this.#hasDirectChain = false;
+    this.#anyIdentity = state;
+    this.#wake();
   }
 
   /** Returns the policies that select the pod; undefined while they are not known. */
@@ -128,6 +169,10 @@ export class InboundSession {
       this.#policies.some(({ rules }) => rules.some((rule) => ruleAllows(rule, access)))
     );
   }
+}
+
+function isAck({ response_nonce: nonce, error_detail: error }: DeltaRequest): boolean {
+  return nonce !== '' && !error;
 }
 
 function filterSource(name: string, find: () => EnvoyMessage | undefined): DeltaSource {

@@ -7,10 +7,12 @@ import { bufferBytes, networkKeepalive, priorityOption, unlimited } from '../sid
 import { sidecar } from '../sidecar/sidecar.ts';
 import { clientTls, type TlsIdentity } from '../sidecar/tls.ts';
 
-const { Cluster, Listener, StringValue, TypedExtensionConfig, TypedStruct } = envoy.extract;
+const { Cluster, FilterChain, Listener, StringValue, TypedExtensionConfig, TypedStruct } =
+  envoy.extract;
 
 export const typeUrls = {
   cluster: 'type.googleapis.com/envoy.config.cluster.v3.Cluster',
+  chain: 'type.googleapis.com/envoy.config.listener.v3.FilterChain',
   filter: 'type.googleapis.com/envoy.config.core.v3.TypedExtensionConfig',
   listener: 'type.googleapis.com/envoy.config.listener.v3.Listener',
 };
@@ -34,6 +36,17 @@ export function filterResource(
   version = versionOf(filter),
 ): Resource {
   return { version, encode: () => TypedExtensionConfig.encode(pack({ ...filter, name })).finish() };
+}
+
+export function chainResource(version: string, build: () => EnvoyMessage): Resource {
+  const encode = () => {
+    const { transport_socket_connect_timeout: timeout, ...chain } = build();
+    const seconds = Number.parseInt(String(timeout), 10);
+    return FilterChain.encode(
+      pack({ ...chain, transport_socket_connect_timeout: { seconds } }),
+    ).finish();
+  };
+  return { version, encode };
 }
 
 export function listenerResource(version: string, build: () => EnvoyMessage): Resource {

@@ -1,5 +1,5 @@
 /**
- * Serves the APIs that a sidecar uses apart from SDS: incremental discovery of listeners, clusters and filters, and its
+ * Serves the APIs that a sidecar uses apart from SDS: incremental discovery of listeners, clusters, chains and filters, and its
  * access log. Nothing is served before the agent has the whole mesh destination table.
  */
 import type { Clock } from '../../common/clock/clock.ts';
@@ -9,6 +9,7 @@ import type { Logger } from '../../common/log/logger.ts';
 import type { Call, ServedMethod } from '../../common/rpc/contract.ts';
 import { serveStream } from '../../common/rpc/serve.ts';
 import {
+  deltaAggregated,
   deltaClusters,
   deltaExtensionConfigs,
   deltaListeners,
@@ -66,6 +67,7 @@ export function createSidecarServices(deps: SidecarDeps): readonly ServedMethod[
   return [
     serveStream(deltaListeners, serve(routeListeners)),
     serveStream(deltaClusters, serve(routeClusters)),
+    serveStream(deltaAggregated, serve(routeChain)),
     serveStream(deltaExtensionConfigs, serve(routeFilter)),
     serveStream(streamAccessLogs, async (stream) => {
       const { key: pod } = await deps.podOf(stream);
@@ -106,6 +108,16 @@ function routeClusters({ node, resource_names_subscribe: names }: DeltaRequest):
   return names.every((name) => name === '*')
     ? { kind: 'ahead', source: ({ outbound }) => outbound.aheadClusters(own) }
     : { kind: 'fetched', source: ({ outbound }) => outbound.fetchedClusters(own) };
+}
+
+function routeChain({ node, resource_names_subscribe: names }: DeltaRequest): ReturnType<Route> {
+  if (names.join() !== sidecar.directChain)
+    throw new SpiffeError(
+      'NOT_FOUND',
+      `the aggregated stream serves only the filter chain "${sidecar.directChain}"`,
+    );
+  const own = tlsIdentityOf(node);
+  return { kind: 'chain', source: ({ inbound }) => inbound.directChain(own) };
 }
 
 function routeFilter(first: DeltaRequest, pod: SidecarPod, deps: SidecarDeps): ReturnType<Route> {

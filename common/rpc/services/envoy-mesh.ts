@@ -19,6 +19,12 @@ export const deltaExtensionConfigs = bidi(
   rawCodec,
 );
 
+export const deltaAggregated = bidi(
+  'envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedResources',
+  envoy.extract.DeltaDiscoveryRequest,
+  rawCodec,
+);
+
 /** Envoy streams messages and expects no response. */
 export const streamAccessLogs = bidi(
   'envoy.service.accesslog.v3.AccessLogService/StreamAccessLogs',
