@@ -173,6 +173,32 @@ test('the counters of connections and bytes keep the names of release 0.2', asyn
   assert.ok((await permissiveSidecar.metric('cluster_upstream_cx_total', '"application"')) > 0);
 });
 
+test("a called sidecar's TLS counters equal those of release 0.2, whichever chain a call takes", async () => {
+  const pods = {
+    legacy: await lab.addPod('application'),
+    counted: await lab.addPod('application'),
+  };
+  const annotations = { 'sigil/http-ports': '8080' };
+  const counters = [];
+  for (const [name, pod] of Object.entries(pods)) {
+    const sidecar = await lab.inject(pod, name, 'strict', { annotations });
+    await sidecar.started();
+    await changeTable([7000, 8080].map((port) => rowOf(pod.service, port, [name])));
+    const read = async () => {
+      const page = await (await fetch(`http://${pod.address}:15021/metrics`)).text();
+      return page.match(/^(# TYPE )?envoy_listener_ssl_(?!certificate).*/gm)?.toSorted();
+    };
+    // Without a policy, the first call takes the direct chain, and one to an HTTP port does not.
+    assert.equal(await connect(web, pod.service, 7000)('hello'), 'hello');
+    const afterOne = await read();
+    assert.match(String(await connect(web, pod.service, 8080)('GET / HTTP/1.0\r\n\r')), / 200 OK/);
+    assert.equal(await sidecar.metric('ssl_handshake'), name === 'legacy' ? 0 : 1);
+    counters.push([afterOne, await read()]);
+  }
+  assert.deepEqual(counters[1], counters[0]);
+  assert.match(String(counters[1]), /envoy_listener_ssl_handshake\S+ 2/);
+});
+
 test('the application sees its own address when the pod opts out or has the rules of 0.2, and the log records that', async () => {
   await lab.logged({ pod: 'shop/lenient', hides_client_address: false });
   const variants = {
@@ -315,6 +341,19 @@ test('the caller logs a port on which the application does not listen as unreach
     outcome: 'unreachable',
     address: strict.service,
     port: 7001,
+  });
+});
+
+test('under the rules of 0.2, the called sidecar logs a closed port with both identities', async () => {
+  const pod = await lab.addPod();
+  await (await lab.inject(pod, 'empty', 'strict', { rules: '0.2' })).started();
+  await changeTable([rowOf(pod.service, 7002, ['empty'])]);
+  assert.equal(await connect(web, pod.service, 7002)('hello'), undefined);
+  await lab.logged({
+    outcome: 'port_closed',
+    own_id: idOf('empty'),
+    peer_id: idOf('web'),
+    port: 7002,
   });
 });
 

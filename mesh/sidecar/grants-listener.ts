@@ -21,11 +21,9 @@ export const handover = {
   cluster: 'sigil.cluster',
 };
 
-/** The tags that identify a call in an access log. */
-export const callTags = [
-  { tag: 'call', value: readState(handover.call) },
-  { tag: 'own_id', value: readState(handover.ownId) },
-];
+export const callTag = { tag: 'call', value: readState(handover.call) };
+/** The tags that identify a call in an access log that has no certificates. */
+export const callTags = [callTag, { tag: 'own_id', value: readState(handover.ownId) }];
 
 /**
  * Returns an internal listener with a filter chain for each grant. A connection that matches no active grant is closed
@@ -63,12 +61,7 @@ export function grantsListener(
   };
 }
 
-/** Returns the access log's tags for a call that this grant admitted. */
-export function grantTags(grant: string): EnvoyMessage {
-  return { custom_tags: [...callTags, { tag: 'grant', value: grant }] };
-}
-
-const tags = grantTags('%FILTER_CHAIN_NAME%');
+const tags = { custom_tags: [...callTags, { tag: 'grant', value: '%FILTER_CHAIN_NAME%' }] };
 const filters = [
   setState([useCluster(readState(handover.cluster))]),
   tcpProxy(sidecar.clusters.application, 'application', {

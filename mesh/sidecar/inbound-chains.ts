@@ -3,10 +3,11 @@ import type { EnvoyMessage } from '../../envoy/messages.ts';
 import { plaintextCaller } from '../policy/decision.ts';
 import { anyIdentity, refusedCaller } from '../policy/grants.ts';
 import { allOf, inputMatches, matchInput, useChain } from './chain-matcher.ts';
-import { callTags, grantTags, handover } from './grants-listener.ts';
+import { callTag, callTags, handover } from './grants-listener.ts';
 import { httpManager, httpState } from './http-filters.ts';
 import {
   accessLog,
+  extension,
   readState,
   setState,
   stateValue,
@@ -89,17 +90,16 @@ export function inboundChains(options: InboundOptions, ownPorts: readonly number
  */
 export function directChain(own: TlsIdentity, isGranted: boolean): EnvoyMessage {
   if (!isGranted) return mtlsChain(sidecar.directChain, own, identified(mtlsToGrants));
-  const tags = grantTags(anyIdentity);
+  const tags = { custom_tags: [callTag, { tag: 'grant', value: anyIdentity }] };
   return mtlsChain(sidecar.directChain, own, [
-    setState([
-      ownPort,
-      useCluster(applicationCluster),
-      stateValue(dialledAddressKey, dialledAddress),
-    ]),
-    setState(
-      Object.entries(callState(peerUri)).map(([key, format]) => stateValue(key, format)),
-      'on_downstream_tls_handshake',
-    ),
+    extension('filters.network.set_filter_state', 'Config', {
+      on_new_connection: [
+        ownPort,
+        useCluster(applicationCluster),
+        stateValue(dialledAddressKey, dialledAddress),
+      ],
+      on_downstream_tls_handshake: [stateValue(handover.call, callOf(peerUri))],
+    }),
     tcpProxy(sidecar.clusters.application, 'in_mesh', {
       ...afterHandshake,
       ...whileOpen.options,
@@ -156,7 +156,8 @@ const mtlsToGrants = tcpProxy(sidecar.grants, 'in_mesh', afterHandshake);
  */
 export function grantsState(cluster: string, more: Record<string, string> = {}): EnvoyMessage[] {
   return Object.entries({
-    ...callState(readState(httpState.caller)),
+    [handover.call]: callOf(readState(httpState.caller)),
+    [handover.ownId]: '%DOWNSTREAM_LOCAL_URI_SAN%',
     [handover.cluster]: cluster,
     'envoy.filters.listener.original_dst.local_ip': '%DOWNSTREAM_LOCAL_ADDRESS%',
     'envoy.filters.listener.original_dst.remote_ip': '%DOWNSTREAM_REMOTE_ADDRESS%',
@@ -164,13 +165,7 @@ export function grantsState(cluster: string, more: Record<string, string> = {}):
   }).map(([key, format]) => stateValue(key, format, { shared_with_upstream: 'ONCE' }));
 }
 
-function callState(caller: string): Record<string, string> {
-  return {
-    [handover.call]: `${caller} %DOWNSTREAM_LOCAL_PORT%;`,
-    [handover.ownId]: '%DOWNSTREAM_LOCAL_URI_SAN%',
-  };
-}
-
+const callOf = (caller: string) => `${caller} %DOWNSTREAM_LOCAL_PORT%;`;
 const peerUri = '%DOWNSTREAM_PEER_URI_SAN%';
 const firstUri = 'connection.uri_san_peer_certificate';
 /**

@@ -1,5 +1,5 @@
 import { socketAddress, type EnvoyMessage } from '../../envoy/messages.ts';
-import { outboundMetricsRoute } from './outbound-metrics.ts';
+import { metricsRoute } from './metrics-route.ts';
 import { extension, httpOptions, listenOn, speaksHttp2, staticCluster } from './parts.ts';
 import { probeScript, probeScriptRoute, type HttpProbe } from './probe-script.ts';
 import { sidecar } from './sidecar.ts';
@@ -30,7 +30,7 @@ export function statusResources(
     {
       match: matchGet('/metrics'),
       route: { cluster: 'admin', prefix_rewrite: '/stats/prometheus?usedonly', timeout: '0s' },
-      ...outboundMetricsRoute,
+      ...metricsRoute,
     },
   ];
   for (const [index, probe] of probes.entries()) {

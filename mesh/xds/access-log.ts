@@ -16,7 +16,7 @@ type Outcome = (typeof outcomes)[number];
 
 /**
  * Parses one entry of a sidecar's access log. Returns undefined if it is not reported. A public address is kept only for a
- * verified peer or an unreachable destination. The grants listener logs identities as tags, and a sidecar of version 0.2 as certificates.
+ * verified peer or an unreachable destination. An identity is a tag, or else in a logged certificate.
  */
 export function readAccessLog(
   logName: string,
