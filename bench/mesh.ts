@@ -1,8 +1,8 @@
 /**
- * Measures the cost of the mesh: a meshed call against a direct one, bulk transfers against the same sidecars without TLS, and a large
- * destination table on a full node.
+ * Measures the cost of the mesh: a meshed call against a direct one, bulk transfers against the same sidecars without TLS, the CPU
+ * against that of release 0.2, and a large destination table on a full node.
  *
- * usage: mesh.ts [--part calls,bulk,table] [--rounds 5] [--services 5000] [--pods 50000] [--sidecars 30]
+ * usage: mesh.ts [--part calls,bulk,release,table] [--rounds 5] [--services 5000] [--pods 50000] [--sidecars 30]
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -20,7 +20,7 @@ import { cpuMs, exactCpuMs } from './process-use.ts';
 const flag = (initial: string) => ({ type: 'string', default: initial }) as const;
 const { values } = parseArgs({
   options: {
-    part: flag('calls,bulk,table'),
+    part: flag('calls,bulk,release,table'),
     rounds: flag('5'),
     services: flag('5000'),
     pods: flag('50000'),
@@ -40,9 +40,11 @@ const lab = new Lab();
 const folder = mkdtempSync(join(tmpdir(), 'sigil-bench-'));
 try {
   lab.table.change([{ key: markedKey, all_sidecars_marked: true }]);
+  addPolicy();
   await lab.startAgent();
   if (values.part.includes('calls')) await calls();
   if (values.part.includes('bulk')) await bulk();
+  if (values.part.includes('release')) await release();
   if (values.part.includes('table')) await table();
 } finally {
   await lab.stop();
@@ -52,11 +54,15 @@ try {
 type Pair = Awaited<ReturnType<typeof pairOf>>;
 
 /** `account` is `legacy` for the sidecars of release 0.2, and `plaintext` for sidecars that use no TLS. */
-async function pairOf(name: string, options?: Parameters<Lab['inject']>[3], account = 'bench') {
+async function pairOf(
+  name: string,
+  options?: Parameters<Lab['inject']>[3],
+  account = 'bench',
+  mode = 'strict',
+) {
   const [client, server] = [await lab.addPod(), await lab.addPod('application')];
   if (options === undefined) return { name, client, server, sidecars: [] };
-  const mode = account === 'plaintext' ? 'permissive' : 'strict';
-  if (mode === 'strict') lab.table.change([rowOf(server.service, 8080, [account])]);
+  if (account !== 'plaintext') lab.table.change([rowOf(server.service, 8080, [account])]);
   const sidecars = [
     await lab.inject(client, account, mode, options),
     await lab.inject(server, account, mode, options),
@@ -115,7 +121,8 @@ async function compare(
   );
 }
 
-async function calls(): Promise<void> {
+/** Adds a policy with 100 callers for the pods that have the label `policy`. */
+function addPolicy(): void {
   const callers = [idOf('bench'), ...Array.from({ length: 100 }, (_, at) => idOf(`caller-${at}`))];
   const selector = [{ key: 'policy', operator: 'Exists', values: [] }];
   lab.table.change([
@@ -124,6 +131,9 @@ async function calls(): Promise<void> {
       enforced: { policies: [{ name: 'bench', selector, rules: [{ callers, ports: [8080] }] }] },
     },
   ]);
+}
+
+async function calls(): Promise<void> {
   const pairs = [
     await pairOf('direct'),
     await pairOf('mesh of 0.2', { rules: '0.2' }, 'legacy'),
@@ -157,7 +167,7 @@ async function bulk(): Promise<void> {
   const answerMib = 16;
   const pairs = [
     await pairOf('direct'),
-    await pairOf('sidecars without TLS', {}, 'plaintext'),
+    await pairOf('sidecars without TLS', {}, 'plaintext', 'permissive'),
     await pairOf('mesh of 0.2', { rules: '0.2' }, 'legacy'),
     await pairOf('mesh', {}),
   ];
@@ -168,6 +178,47 @@ async function bulk(): Promise<void> {
     });
   }
   for (const one of pairs.flatMap(({ sidecars }) => sidecars)) one.stop();
+}
+
+/**
+ * Prints the sidecars' CPU as a share of that of release 0.2. A machine's speed drifts by more than the difference, and
+ * Envoy processes differ by a few percent, so each ratio is of two short runs in a row, over several pairs of sidecars.
+ */
+async function release(): Promise<void> {
+  const [copies, rounds] = [10, 2 * Number(values.rounds)];
+  const loads = {
+    'kept connections': ['/', '-c', '8', '-n', '3000'],
+    'new connections': ['/', '-c', '8', '-n', '200', '-H', 'connection: close'],
+    'bulk transfer': ['/bulk', '-c', '1', '-n', '4'],
+  };
+  const cases = [
+    { name: 'strict', mode: 'strict', labels: {} },
+    { name: 'permissive', mode: 'permissive', labels: {} },
+    { name: 'strict, with a policy', mode: 'strict', labels: { policy: '' } },
+  ];
+  const rows: Record<string, Record<string, number>> = {};
+  for (const { name, mode, labels } of cases) {
+    const twins: [Pair, Pair][] = [];
+    while (twins.length < copies)
+      twins.push([
+        await pairOf('0.2', { rules: '0.2' }, 'legacy', mode),
+        await pairOf(name, { labels }, 'bench', mode),
+      ]);
+    for (const [title, [path = '', ...args]] of Object.entries(loads)) {
+      const percents: number[] = [];
+      for (let round = 0; round < rounds; round++)
+        for (const [released, current] of twins) {
+          const cpu = new Map<Pair, number>();
+          for (const pair of round % 2 === 0 ? [released, current] : [current, released])
+            cpu.set(pair, (await runLoad(pair, path, args)).cpuUs);
+          percents.push((100 * Number(cpu.get(current))) / Number(cpu.get(released)));
+        }
+      rows[name] = { ...rows[name], [title]: quantile(percents, 0.5) };
+    }
+    for (const one of twins.flat().flatMap(({ sidecars }) => sidecars)) one.stop();
+  }
+  console.log(`CPU of both sidecars in % of release 0.2, medians of ${copies * rounds} ratios`);
+  console.table(rows);
 }
 
 async function table(): Promise<void> {
