@@ -53,6 +53,8 @@ export interface LabSidecar {
   /** Returns the sum of the series of a metric whose labels match. */
   metric(name: string, labels?: string): Promise<number>;
   setLabels(labels: Labels): void;
+  /** Replaces the sidecar's X509-SVID and bundle with those of this CA. */
+  useCa(ca: Awaited<ReturnType<typeof createTestCa>>): Promise<void>;
   stop(): void;
 }
 
@@ -164,11 +166,14 @@ export class Lab {
       );
       assert.deepEqual([output.status, output.stderr], [0, '']);
     }
-    const ca = await this.#ca;
     const id = idOf(account, namespace);
-    const source = new FakeIdentitySource(
-      aView({ identities: [{ ...anIdentity(id), svid: await ca.issue(id) }], bundle: ca.bundle }),
-    );
+    const source = new FakeIdentitySource();
+    const useCa: LabSidecar['useCa'] = async (ca) => {
+      source.publish(
+        aView({ identities: [{ ...anIdentity(id), svid: await ca.issue(id) }], bundle: ca.bundle }),
+      );
+    };
+    await useCa(await this.#ca);
     const args = proxy.map((one) =>
       edit(
         one
@@ -196,6 +201,7 @@ export class Lab {
       fetch(`http://${pod.address}:${rest}`, { signal: AbortSignal.timeout(10_000) });
     return {
       pid,
+      useCa,
       async started() {
         await eventually(`the sidecar of ${account} starts`, async () => {
           if (envoy.exitCode !== null) throw new PermanentFailure(output.slice(-1500));

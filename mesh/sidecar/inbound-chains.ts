@@ -1,4 +1,4 @@
-/** Builds the filter chains of the inbound listener. All but the direct chain hand a connection, with its caller, to the grants listener. */
+/** Builds the filter chains of the inbound listener. They hand a connection, with its caller, to the grants listener, unless it takes the direct chain. */
 import type { EnvoyMessage } from '../../envoy/messages.ts';
 import { plaintextCaller } from '../policy/decision.ts';
 import { anyIdentity, refusedCaller } from '../policy/grants.ts';
@@ -72,19 +72,20 @@ export function inboundChains(options: InboundOptions, ownPorts: readonly number
     on_match: useChain(chain.name),
   }));
   return {
-    // Envoy asks the agent for a chain that is named and not listed. It is no default chain, which would stand in for a missing one.
+    // Envoy asks the agent for a chain that is named and not listed.
     filter_chains: [...cases.map(({ chain }) => chain), ...last].filter(
       ({ name }) => name !== sidecar.directChain,
     ),
     filter_chain_matcher: {
       matcher_list: { matchers },
+      // Not a default chain, because Envoy would also use that for mTLS while the direct chain is missing.
       on_no_match: last[0] && useChain(last[0].name),
     },
   };
 }
 
 /**
- * Returns the chain that takes mTLS straight to the application, which saves about 6 % of the CPU. It stands in for the
+ * Returns the chain that takes mTLS straight to the application, to save the CPU of the grants listener. It stands in for the
  * grant that all mTLS callers of a pod without a policy share. Replacing it closes its connections. Without
  * `isGranted` it leads to the grants listener, because the sidecar may still choose it for a moment.
  */

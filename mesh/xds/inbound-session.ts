@@ -43,7 +43,7 @@ export class InboundSession {
   #hasGrants = false;
   /** The state of the grant for every mTLS caller, which the direct chain follows. Undefined until the grants are planned. */
   #anyIdentity: 'active' | 'retired' | 'absent' | undefined;
-  /** True once the sidecar has accepted the latest direct chain. */
+  /** True once the sidecar has accepted the chain to the application. Until then, a connection could take one that is about to close. */
   #hasDirectChain = false;
 
   constructor(namespace: string, table: Table, clock: Clock, wake: () => void) {
@@ -99,19 +99,29 @@ export class InboundSession {
     };
   }
 
-  /** Serves the direct chain. It keeps its version, and so its connections, while the grant for every mTLS caller has a chain. */
+  /**
+   * Serves the direct chain. It keeps its version, and so its connections, while the grant for every mTLS caller has a
+   * chain. The version ignores the content, so that a newer agent does not replace the chain of a running sidecar.
+   */
   directChain(own: TlsIdentity): DeltaSource {
+    let isGranted = false;
+    let awaitedNonce: string | undefined;
     return {
       typeUrl: typeUrls.chain,
+      onResponse: (nonce) => {
+        this.#hasDirectChain = false;
+        awaitedNonce = isGranted ? nonce : undefined;
+      },
       onRequest: (request) => {
-        if (!isAck(request) || this.#hasDirectChain) return;
+        if (this.#hasDirectChain || !isAck(request) || request.response_nonce !== awaitedNonce)
+          return;
         this.#hasDirectChain = true;
         this.#wake();
       },
       desired: () => {
         if (this.#anyIdentity === undefined) return undefined;
-        const isGranted = this.#anyIdentity !== 'absent';
-        const chain = chainResource(isGranted ? 'granted' : 'closed', () =>
+        isGranted = this.#anyIdentity !== 'absent';
+        const chain = chainResource(isGranted ? 'to application' : 'to grants', () =>
           directChain(own, isGranted),
         );
         return { resources: new Map([[sidecar.directChain, chain]]) };
@@ -146,8 +156,6 @@ export class InboundSession {
     const unlessActive = this.#retired.has(anyIdentity) ? 'retired' : 'absent';
     const state = this.#active.has(anyIdentity) ? 'active' : unlessActive;
     if (state === this.#anyIdentity) return;
-    // A connection must not take the chain that is about to be replaced.
-    if (this.#anyIdentity === 'absent') this.#hasDirectChain = false;
     this.#anyIdentity = state;
     this.#wake();
   }

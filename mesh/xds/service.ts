@@ -196,7 +196,7 @@ async function serveDiscovery(
           )
         : undefined;
     const whenComplete: DeltaSource = {
-      typeUrl: source.typeUrl,
+      ...source,
       desired: (held) => (table.version === '' ? undefined : source.desired(held)),
     };
     await serveDelta(stream, first, whenComplete, alarm, signal).finally(stopWatching);
