@@ -2,7 +2,8 @@
  * Measures the cost of the mesh: a meshed call against a direct one, bulk transfers against the same sidecars without TLS, the CPU
  * against that of release 0.2, and a large destination table on a full node.
  *
- * usage: mesh.ts [--part calls,bulk,release,table] [--rounds 5] [--services 5000] [--pods 50000] [--sidecars 30]
+ * usage: mesh.ts [--part calls,bulk,table] [--rounds 5] [--services 5000] [--pods 50000] [--sidecars 30]
+ *        mesh.ts --part release
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -20,7 +21,7 @@ import { cpuMs, exactCpuMs } from './process-use.ts';
 const flag = (initial: string) => ({ type: 'string', default: initial }) as const;
 const { values } = parseArgs({
   options: {
-    part: flag('calls,bulk,release,table'),
+    part: flag('calls,bulk,table'),
     rounds: flag('5'),
     services: flag('5000'),
     pods: flag('50000'),
