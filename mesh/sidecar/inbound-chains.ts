@@ -63,7 +63,7 @@ export function inboundChains(options: InboundOptions, ownPorts: readonly number
     { predicate: allOf(isMtls, isDirect), chain: { name: sidecar.directChain } },
     { predicate: isMtls, chain: mtls('mesh', mtlsToGrants) },
   ];
-  const last =
+  const fallback =
     plaintextPorts.length > 0
       ? [plaintext('plaintext', plaintextCallerOn(options), tcpProxy(sidecar.grants, 'in_plain'))]
       : [];
@@ -73,13 +73,13 @@ export function inboundChains(options: InboundOptions, ownPorts: readonly number
   }));
   return {
     // Envoy asks the agent for a chain that is named and not listed.
-    filter_chains: [...cases.map(({ chain }) => chain), ...last].filter(
+    filter_chains: [...cases.map(({ chain }) => chain), ...fallback].filter(
       ({ name }) => name !== sidecar.directChain,
     ),
     filter_chain_matcher: {
       matcher_list: { matchers },
       // Not a default chain, because Envoy would also use that for mTLS while the direct chain is missing.
-      on_no_match: last[0] && useChain(last[0].name),
+      on_no_match: fallback[0] && useChain(fallback[0].name),
     },
   };
 }
@@ -183,6 +183,7 @@ function handoverValues(caller: string): EnvoyMessage[] {
   ];
 }
 
+/** The sidecar's port that the rules redirected the connection to. It says whether the application sees the client's address. */
 const ownPort = stateValue('sigil.port', '%DOWNSTREAM_DIRECT_LOCAL_PORT%');
 /** Needs `ownPort` in the filter state. */
 const ifAsClient = (then: string, otherwise: string) =>
@@ -196,7 +197,7 @@ const dialledAddressKey = 'envoy.network.transport_socket.original_dst_address';
 /** Envoy skips a value that is not an address, and then dials the original destination. */
 const dialledAddress = `${ifAsClient(bracket('['), "'none'")}%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%%CEL(${bracket(']')})%:%DOWNSTREAM_LOCAL_PORT%`;
 
-/** Returns the caller's format in the last chain. On an HTTP port only the client's own TLS gets there, and it must not bypass the HTTP rules. */
+/** Returns the caller's format in the fallback chain. On an HTTP port only the client's own TLS gets there, and it must not bypass the HTTP rules. */
 function plaintextCallerOn({ plaintextPorts, httpPorts }: InboundOptions): string {
   const isAccepted = plaintextPorts
     .map(([first, last]) => `destination.port >= ${first} && destination.port <= ${last}`)
