@@ -34,6 +34,7 @@ const soPeerCred = 17;
 const soPeerPidfd = 77;
 const pidfdOpen = 434;
 const pollIn = 1;
+const eintr = 4;
 /** PID_FS_MAGIC, `PIDF`. */
 const pidFs = 0x50494446;
 
@@ -90,8 +91,10 @@ function bind(koffi: Koffi): NativePeerCalls {
     isRunning(pidfd) {
       request.writeInt32LE(pidfd, 0);
       request.writeInt16LE(0, 6);
+      let ready = poll(request, 1, 0);
+      while (ready < 0 && koffi.errno() === eintr) ready = poll(request, 1, 0);
       // A pidfd becomes readable when its process exits; an error counts as exited.
-      return poll(request, 1, 0) === 0;
+      return ready === 0;
     },
     processKey(pidfd) {
       hasPidFs ??= statfsSync(`/proc/self/fd/${pidfd}`).type === pidFs;

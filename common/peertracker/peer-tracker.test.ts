@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readlinkSync, rmSync } from 'node:fs';
+import { Session } from 'node:inspector/promises';
 import { connect, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,6 +20,21 @@ test("PeerTracker.track returns this process's credentials and reports it as ali
   assert.equal(peer.uid, process.getuid?.());
   assert.equal(peer.gid, process.getgid?.());
   assert.ok(peer.isAlive());
+});
+
+test("a caller stays alive while a profiler's signals interrupt the checks", async (context) => {
+  const { accepted } = await connected(context);
+  const peer = createPeerTracker().track(accepted);
+  const session = new Session();
+  session.connect();
+  context.after(() => session.disconnect());
+  await session.post('Profiler.enable');
+  await session.post('Profiler.setSamplingInterval', { interval: 100 });
+  await session.post('Profiler.start');
+  let wrong = 0;
+  for (let checks = 0; checks < 100_000; checks++) if (!peer.isAlive()) wrong++;
+  await session.post('Profiler.stop');
+  assert.equal(wrong, 0);
 });
 
 test('PeerTracker closes the pidfd when the socket closes', async (context) => {
