@@ -5,7 +5,8 @@ import { silentLogger } from '../../common/log/logger.ts';
 import type { LocalPeer } from '../../common/rpc/contract.ts';
 import { flag, frameType } from '../../common/rpc/http2/frames.ts';
 import { encodeFields } from '../../common/rpc/http2/hpack/encoder.ts';
-import { createHttp2Server, type Http2ServerHost } from '../../common/rpc/http2/server.ts';
+import type { CallHost } from '../../common/rpc/http2/call.ts';
+import { createHttp2Server } from '../../common/rpc/http2/server.ts';
 import { settingId } from '../../common/rpc/http2/settings.ts';
 import { defaultLimits } from '../../common/rpc/limits.ts';
 import { serveStream, serveUnary } from '../../common/rpc/serve.ts';
@@ -82,14 +83,13 @@ async function takeAll(socket: FakeSocket): Promise<void> {
 
 function begin(random: Random, report: { calls: number }, socket: FakeSocket) {
   let running = 0;
-  const host: Http2ServerHost = {
+  const host: CallHost = {
     interceptors: [],
     clock: new FakeClock(),
     log: throwingLogger,
     sendMs: defaultLimits.sendMs,
     sendMinBytes: defaultLimits.sendMinBytes,
     unread: new UnreadResponses(defaultLimits),
-    findPeer: () => peer,
     started: () => {
       report.calls++;
       running++;
@@ -98,7 +98,10 @@ function begin(random: Random, report: { calls: number }, socket: FakeSocket) {
       running--;
     },
   };
-  createHttp2Server({ methods: fuzzMethods, host, limits: defaultLimits }).serve(socket.asSocket());
+  createHttp2Server({ methods: fuzzMethods, host, limits: defaultLimits }).serve(
+    socket.asSocket(),
+    peer,
+  );
   const chunks = fuzzSequence(random);
   const last = chunks.pop() ?? Buffer.alloc(0);
   for (const chunk of chunks) socket.receive(chunk);

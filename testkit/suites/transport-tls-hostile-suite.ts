@@ -207,6 +207,30 @@ function peerLimits(transport: TransportUnderTest): void {
     assert.equal(textOf((await answers.next()).value as Uint8Array), 'ping');
   });
 
+  test('at the connection limit, a client without a certificate is evicted, but not an older one with a certificate', async (context) => {
+    const limits = { maxConnections: 2 };
+    const { address, ca, dial, peers } = await serveTls(context, transport, { limits });
+    const svid = credentialsOf(await ca.issue('spiffe://example.org/agent'));
+    const agent = dial({ credentials: () => svid });
+    await assertServed(agent);
+    const anonymous = await handshake(context, address);
+    anonymous.write(Buffer.concat([Buffer.from(http2Preface), settingsFrame]));
+    await once(anonymous, 'data');
+    await connectRaw(context, address);
+    await waitForClose(anonymous);
+    await assertServed(agent);
+    assert.equal(new Set(peers.map(({ connectionId }) => connectionId)).size, 1);
+  });
+
+  test('a failed handshake counts as a refusal, but a probe that sends nothing does not', async (context) => {
+    const metrics = new RecordedMetrics();
+    const { address } = await serveTls(context, transport, { metrics });
+    await waitForClose((await connectRaw(context, address)).end());
+    assert.equal(metrics.total('rpc_refused_connections'), 0);
+    await waitForClose((await connectRaw(context, address)).end(http2Preface));
+    assert.equal(metrics.total('rpc_refused_connections'), 1);
+  });
+
   test('many peers that idle after TLS do not block others and are disconnected', async (context) => {
     const { address, clock, dial } = await serveTls(context, transport);
     const idle = await Promise.all(Array.from({ length: 200 }, () => handshake(context, address)));

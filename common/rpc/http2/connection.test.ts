@@ -34,11 +34,11 @@ async function connection(...frames: readonly Buffer[]) {
       unread: new UnreadResponses(defaultLimits),
       started: () => undefined,
       over: () => undefined,
-      findPeer: (connectionId) => ({ kind: 'remote', connectionId, address: 'x', closed }),
     },
   });
   server.serve(
     socket.asSocket(),
+    { kind: 'remote', connectionId: '1', address: 'x', closed },
     Buffer.concat([Buffer.from(http2Preface), settings(), ...frames]),
   );
   await settle();

@@ -23,15 +23,13 @@ test('Output pauses reading from a TLS peer that does not read, and resumes when
       unread: new UnreadResponses(defaultLimits),
       started: () => undefined,
       over: () => undefined,
-      findPeer: (connectionId) => ({
-        kind: 'remote',
-        connectionId,
-        address: 'x',
-        connectedAtMs: 0,
-        closed: new AbortController().signal,
-      }),
     },
-  }).serve(socket.asSocket());
+  }).serve(socket.asSocket(), {
+    kind: 'remote',
+    connectionId: '1',
+    address: 'x',
+    closed: new AbortController().signal,
+  });
   socket.receive(Buffer.concat([Buffer.from(http2Preface), settings()]));
   const call = (at: number) => headers(2 * at + 1, requestWith({ ':path': '/x.Y/Z' }));
   let sent = 0;

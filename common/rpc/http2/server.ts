@@ -13,14 +13,9 @@ import { Http2Connection, type ConnectionHost } from './connection.ts';
 import { HeldBytes } from './held-bytes.ts';
 import { defaultHttp2Limits, type Http2Limits } from './http2-limits.ts';
 
-/** The dependencies supplied by the code that accepts the server's sockets. */
-export interface Http2ServerHost extends CallHost {
-  findPeer(connectionId: string): Peer | undefined;
-}
-
 interface Http2ServerOptions {
   readonly methods: readonly ServedMethod[];
-  readonly host: Http2ServerHost;
+  readonly host: CallHost;
   readonly limits: RpcLimits;
   readonly http2Limits?: Partial<Http2Limits>;
   readonly metrics?: Metrics | undefined;
@@ -29,10 +24,10 @@ interface Http2ServerOptions {
 /** Serves gRPC on sockets that the caller has accepted. */
 interface Http2Server {
   /**
-   * Takes over a socket whose peer is registered and whose client preface is verified. `received`
+   * Takes over a socket whose peer is identified and whose client preface is verified. `received`
    * is what was already read from it, including the preface.
    */
-  serve(socket: Socket, received?: Buffer): void;
+  serve(socket: Socket, peer: Peer, received?: Buffer): void;
   /** Stops accepting calls. Each connection closes when its calls have finished. */
   drain(): void;
 }
@@ -61,11 +56,8 @@ export function createHttp2Server(options: Http2ServerOptions): Http2Server {
     });
   };
   return {
-    serve(socket, received) {
-      const peer = handlers.findPeer(socket.remoteAddress ?? '');
-      if (peer === undefined) {
-        // The connection has already closed. Never serve a peer that the kernel or TLS has not
-        // identified.
+    serve(socket, peer, received) {
+      if (peer.closed.aborted) {
         socket.destroy();
         return;
       }

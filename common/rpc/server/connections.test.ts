@@ -4,8 +4,8 @@ import { Socket } from 'node:net';
 import { test } from 'node:test';
 import { RecordedMetrics } from '../../../testkit/envoy/envoy-service.ts';
 import { silentLogger } from '../../log/logger.ts';
-import { parseSpiffeId } from '../../spiffe/spiffe-id.ts';
-import { Connections, type Connection } from './connections.ts';
+import type { LocalPeer } from '../contract.ts';
+import { Connections } from './connections.ts';
 import { connectionsFor, defaultLimits } from '../limits.ts';
 
 const twoAtMost = { ...defaultLimits, maxConnections: 2 };
@@ -13,23 +13,13 @@ const twoAtMost = { ...defaultLimits, maxConnections: 2 };
 test('Connections at the limit evicts the oldest unauthenticated connection, never an authenticated one', () => {
   const connections = new Connections(twoAtMost, silentLogger);
   const [agent, silent, late] = [new Socket(), new Socket(), new Socket()];
-  introduceAgent(connections, agent, connections.add(agent));
+  connections.countSpiffeId(connections.add(agent).id, 'spiffe://a.test/agent');
   connections.add(silent);
   connections.add(late);
   assert.deepEqual([agent.destroyed, silent.destroyed, late.destroyed], [false, true, false]);
   const latest = new Socket();
   connections.add(latest);
   assert.deepEqual([agent.destroyed, late.destroyed, latest.destroyed], [false, true, false]);
-});
-
-test('Connections treats a client without a certificate as unauthenticated after its handshake', () => {
-  const connections = new Connections(twoAtMost, silentLogger);
-  const [first, second] = [new Socket(), new Socket()];
-  const { id, closed } = connections.add(first);
-  connections.introduce(first, { kind: 'remote', connectionId: id, address: '192.0.2.1', closed });
-  connections.add(second);
-  connections.add(new Socket());
-  assert.deepEqual([first.destroyed, second.destroyed], [true, false]);
 });
 
 test('Connections evicts only the connections of the address that floods', () => {
@@ -51,9 +41,8 @@ test('Connections evicts only the connections of the address that floods', () =>
 
 test('Connections at the limit rejects a new connection when all are authenticated', () => {
   const connections = new Connections(twoAtMost, silentLogger);
-  for (const socket of [new Socket(), new Socket()]) {
-    introduceAgent(connections, socket, connections.add(socket));
-  }
+  connections.countSpiffeId(connections.add(new Socket()).id, 'spiffe://a.test/agent');
+  connections.countCaller(localPeer(connections, 1, 0));
   assert.throws(() => connections.add(new Socket()), { message: 'too many connections' });
 });
 
@@ -80,13 +69,8 @@ test("Connections limits a container across its users, separately from those use
   const metrics = new RecordedMetrics();
   const limits = { ...defaultLimits, maxConnectionsPerContainer: 2, maxConnectionsPerUid: 1 };
   const connections = new Connections(limits, silentLogger, metrics);
-  const caller = (pid: number, uid: number, share?: string) => {
-    const { id: connectionId, closed } = connections.add(new Socket());
-    connections.countCaller({
-      ...{ kind: 'local', connectionId, pid, uid, gid: 0, isAlive: () => true, closed },
-      ...(share !== undefined && { share }),
-    });
-  };
+  const caller = (pid: number, uid: number, share?: string) =>
+    connections.countCaller(localPeer(connections, pid, uid, share));
   caller(1, 0, 'pod a');
   caller(2, 7, 'pod a');
   assert.throws(() => caller(3, 9, 'pod a'), { message: 'too many connections of pod a: 2' });
@@ -111,18 +95,11 @@ function socketFrom(address: string): Socket {
   return Object.defineProperty(new Socket(), 'remoteAddress', { value: address });
 }
 
-function introduceAgent(connections: Connections, socket: Socket, of: Connection): void {
-  const identity = {
-    spiffeId: parseSpiffeId('spiffe://a.test/agent'),
-    serialNumber: '1',
-    notAfterMs: 0,
+/** Adds a connection and returns its peer. */
+function localPeer(connections: Connections, pid: number, uid: number, share?: string): LocalPeer {
+  const { id: connectionId, closed } = connections.add(new Socket());
+  return {
+    ...{ kind: 'local', connectionId, pid, uid, gid: 0, isAlive: () => true, closed },
+    ...(share !== undefined && { share }),
   };
-  const { id: connectionId, closed } = of;
-  connections.introduce(socket, {
-    kind: 'remote',
-    connectionId,
-    address: '192.0.2.1',
-    closed,
-    identity,
-  });
 }

@@ -14,22 +14,21 @@ export interface Connection {
   readonly closed: CloseSignal;
 }
 
+/** Takes over a connection whose peer is identified. */
+export type Serve = (socket: Socket, peer: Peer) => void;
+
 type Transport = 'unix' | 'tls';
 
 /** The reason why a connection is rejected. */
 export class ConnectionRefused extends Error {}
 
-/**
- * Tracks a server's connections from accept to close: counts them, records their peers and closes
- * them.
- */
+/** Tracks a server's connections from accept to close: counts them, limits them and closes them. */
 export class Connections {
   readonly #limits: RpcLimits;
   readonly #log: Logger;
   readonly #open = new Map<string, OpenConnection>();
   /** Connections whose peer is not authenticated. */
   readonly #unauthenticated = new UnauthenticatedConnections();
-  readonly #peers = new Map<string, Peer>();
   readonly #perShare = new Map<string, number>();
   readonly #perProcess = new Map<string, number>();
   readonly #perSpiffeId = new Map<string, number>();
@@ -71,8 +70,8 @@ export class Connections {
   }
 
   /**
-   * Counts a local connection against its process, and its container or else its user. Throws
-   * ConnectionRefused if a limit is reached.
+   * Counts a local connection against its process, and its container or else its user, and exempts
+   * it from eviction. Throws ConnectionRefused if a limit is reached.
    */
   countCaller(peer: LocalPeer): void {
     const { connectionId: id, pid, share } = peer;
@@ -89,10 +88,12 @@ export class Connections {
       max: limits.maxConnectionsPerProcess,
       who: `pid ${pid}`,
     });
+    this.#unauthenticated.delete(id);
   }
 
   /**
-   * Counts a connection against its SPIFFE ID. Throws ConnectionRefused if the limit is reached.
+   * Counts a connection against its SPIFFE ID, and exempts it from eviction. Throws
+   * ConnectionRefused if the limit is reached.
    */
   countSpiffeId(connectionId: string, id: string): void {
     this.#countLimited(connectionId, this.#perSpiffeId, {
@@ -101,6 +102,7 @@ export class Connections {
       max: this.#limits.maxConnectionsPerSpiffeId,
       who: JSON.stringify(id),
     });
+    this.#unauthenticated.delete(connectionId);
   }
 
   /** Rejects a connection before its TLS handshake. */
@@ -110,33 +112,10 @@ export class Connections {
     this.refuse(socket, 'tls', new ConnectionRefused(text));
   }
 
-  /**
-   * Registers a connection's peer, and replaces the socket's `remoteAddress` with the connection
-   * ID, by which calls look it up.
-   */
-  introduce(socket: Socket, peer: Peer): void {
-    this.#peers.set(peer.connectionId, peer);
-    if (isAuthenticated(peer)) this.#unauthenticated.delete(peer.connectionId);
-    Object.defineProperties(socket, {
-      remoteAddress: { value: peer.connectionId },
-      remotePort: { value: undefined },
-    });
-  }
-
-  findPeer(id: string): Peer | undefined {
-    return this.#peers.get(id);
-  }
-
-  /** Returns true if the connection's peer has not authenticated. */
-  isUnauthenticated(id: string): boolean {
-    const peer = this.#peers.get(id);
-    return peer === undefined || !isAuthenticated(peer);
-  }
-
   /** Closes a connection that will not be served, and logs the reason. */
-  refuse(socket: Socket, transport: Transport, error: unknown): void {
+  refuse(socket: Socket, transport: Transport, error: unknown, peer?: Peer): void {
     this.#refusals.inc({ transport });
-    const who = peerFields(this.#peers.get(socket.remoteAddress ?? ''));
+    const who = peer && peerFields(peer);
     const fields = { transport, reason: messageOf(error), error: causeOf(error), ...who };
     // A peer that has already disconnected, such as a health probe, does not deserve a warning.
     const level = socket.destroyed || socket.readableEnded ? 'debug' : 'warn';
@@ -145,11 +124,10 @@ export class Connections {
   }
 
   /** Closes a connection that exceeded a limit, with all its calls. */
-  cut(id: string, reason: string): void {
-    const socket = this.#open.get(id)?.socket;
+  cut(peer: Peer, reason: string): void {
+    const socket = this.#open.get(peer.connectionId)?.socket;
     if (socket === undefined || socket.destroyed) return;
-    const who = peerFields(this.#peers.get(id));
-    this.#log.warn('Connection closed after a peer error', { reason, ...who });
+    this.#log.warn('Connection closed after a peer error', { reason, ...peerFields(peer) });
     socket.destroy();
   }
 
@@ -160,7 +138,6 @@ export class Connections {
   #closed({ counts, ending, id }: OpenConnection): void {
     this.#forget(id);
     this.#gauge.set(this.#open.size);
-    this.#peers.delete(id);
     for (const [counted, key] of counts) change(counted, key, -1);
     ending.abort();
   }
@@ -234,13 +211,12 @@ interface OpenConnection {
 
 const ignore = () => undefined;
 
-function isAuthenticated(peer: Peer): boolean {
+export function isAuthenticated(peer: Peer): boolean {
   return peer.kind === 'local' || peer.identity !== undefined;
 }
 
-/** Returns the log fields that identify a peer, if it is known. */
-function peerFields(peer: Peer | undefined): { readonly pid?: number; readonly address?: string } {
-  if (peer === undefined) return {};
+/** Returns the log fields that identify a peer. */
+function peerFields(peer: Peer): { readonly pid?: number; readonly address?: string } {
   return peer.kind === 'local' ? { pid: peer.pid } : { address: peer.address };
 }
 

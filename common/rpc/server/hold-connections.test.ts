@@ -2,22 +2,28 @@ import assert from 'node:assert/strict';
 import { Socket } from 'node:net';
 import { test } from 'node:test';
 import { FakeClock, settle } from '../../../testkit/fake-clock.ts';
+import type { Peer } from '../contract.ts';
+import type { Serve } from './connections.ts';
 import { holdConnections } from './hold-connections.ts';
+
+function peerAt(address: string): Peer {
+  return { kind: 'remote', connectionId: address, address, closed: new AbortController().signal };
+}
 
 function holdOne() {
   const clock = new FakeClock();
   const closing = new AbortController();
-  const ready = Promise.withResolvers<(socket: Socket) => void>();
+  const ready = Promise.withResolvers<Serve>();
   const outcomes: string[] = [];
   const accept = holdConnections(ready.promise, {
     clock,
     signal: closing.signal,
-    refuse: (_socket, reason) => outcomes.push(reason),
+    refuse: (_socket, _peer, reason) => outcomes.push(reason),
   });
   const socket = new Socket();
-  accept(socket);
+  accept(socket, peerAt('first'));
   const start = () => {
-    ready.resolve(() => outcomes.push('served'));
+    ready.resolve((_socket, peer) => outcomes.push(`served ${peer.connectionId}`));
     return settle();
   };
   return { accept, clock, closing, outcomes, socket, start };
@@ -29,8 +35,8 @@ test('holdConnections holds an early connection until ready and serves a later o
   assert.equal(outcomes.length, 0);
   await start();
   await clock.advance(60_000);
-  accept(new Socket());
-  assert.deepEqual(outcomes, ['served', 'served']);
+  accept(new Socket(), peerAt('second'));
+  assert.deepEqual(outcomes, ['served first', 'served second']);
 });
 
 test('holdConnections rejects a connection after 30 seconds', async () => {

@@ -1,13 +1,13 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '../../clock/clock.ts';
-
-type Serve = (socket: Socket) => void;
+import type { Peer } from '../contract.ts';
+import type { Serve } from './connections.ts';
 
 interface HoldOptions {
   readonly clock: Clock;
   /** Aborted when the server closes. */
   readonly signal: AbortSignal;
-  readonly refuse: (socket: Socket, reason: string) => void;
+  readonly refuse: (socket: Socket, peer: Peer, reason: string) => void;
 }
 
 /**
@@ -17,24 +17,29 @@ export function holdConnections(
   ready: Promise<Serve>,
   { clock, refuse, signal }: HoldOptions,
 ): Serve {
-  const cancelTimerOf = new Map<Socket, () => void>();
+  const held = new Map<Socket, { readonly peer: Peer; readonly cancelTimer: () => void }>();
   const release = (socket: Socket, next: Serve) => {
-    cancelTimerOf.get(socket)?.();
-    if (cancelTimerOf.delete(socket) && !socket.destroyed) next(socket);
+    const found = held.get(socket);
+    if (found === undefined) return;
+    held.delete(socket);
+    found.cancelTimer();
+    if (!socket.destroyed) next(socket, found.peer);
   };
-  let serve: Serve = (socket) => {
-    const giveUp = () => release(socket, () => refuse(socket, 'the program is still starting'));
-    cancelTimerOf.set(socket, clock.after(holdMs, giveUp));
+  let serve: Serve = (socket, peer) => {
+    const giveUp = () =>
+      release(socket, () => refuse(socket, peer, 'the program is still starting'));
+    held.set(socket, { peer, cancelTimer: clock.after(holdMs, giveUp) });
     socket.once('close', giveUp);
   };
   const releaseAll = (next: Serve) => {
     serve = next;
-    for (const socket of cancelTimerOf.keys()) release(socket, next);
+    for (const socket of held.keys()) release(socket, next);
   };
-  const refuseAll = () => releaseAll((socket) => refuse(socket, 'the server is shutting down'));
+  const refuseAll = () =>
+    releaseAll((socket, peer) => refuse(socket, peer, 'the server is shutting down'));
   signal.addEventListener('abort', refuseAll, { once: true });
   ready.then(releaseAll, refuseAll);
-  return (socket) => serve(socket);
+  return (socket, peer) => serve(socket, peer);
 }
 
 /**

@@ -2,19 +2,20 @@
 // to the HTTP/2 transport. Connections, handshakes, calls and unread responses are limited per
 // peer. Unauthenticated peers get smaller limits and can never displace authenticated ones.
 
-import type { Server as NetServer, Socket } from 'node:net';
+import type { Server as NetServer } from 'node:net';
 import type { Clock } from '../../clock/clock.ts';
 import { SpiffeError } from '../../errors/spiffe-error.ts';
 import { boundedLog } from '../../log/bounded-log.ts';
 import type { Logger } from '../../log/logger.ts';
 import type { Metrics } from '../../telemetry/metrics.ts';
 import type { Interceptor, ServedMethod } from '../contract.ts';
+import type { CallHost } from '../http2/call.ts';
 import type { Http2Limits } from '../http2/http2-limits.ts';
-import { createHttp2Server, type Http2ServerHost } from '../http2/server.ts';
+import { createHttp2Server } from '../http2/server.ts';
 import { defaultLimits, type RpcLimits } from '../limits.ts';
 import { affordableConnections } from './affordable-connections.ts';
 import { limitCalls } from './call-limits.ts';
-import { ConnectionRefused, Connections } from './connections.ts';
+import { ConnectionRefused, Connections, isAuthenticated, type Serve } from './connections.ts';
 import { HandshakeBudget } from './handshake-budget.ts';
 import { holdConnections } from './hold-connections.ts';
 import { PrefaceReader } from './preface.ts';
@@ -74,14 +75,13 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
   const connections = new Connections(limits, log, options.metrics);
   const calls = new RunningCalls();
   const listeners: NetServer[] = [];
-  const host: Http2ServerHost = {
+  const host: CallHost = {
     interceptors: [limitCalls(limits, options.metrics), ...(options.interceptors ?? [])],
     clock: options.clock,
     log,
     sendMs: limits.sendMs,
     sendMinBytes: limits.sendMinBytes,
     unread: new UnreadResponses(limits, options.metrics),
-    findPeer: (id) => connections.findPeer(id),
     started: (call) => calls.started(call),
     over: (call) => calls.over(call),
   };
@@ -94,7 +94,7 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
     methods: readonly ServedMethod[],
     kind: 'unix' | 'tls',
     maxConnectionAgeMs: number,
-  ) => {
+  ): Serve => {
     const create = (maxStreams: number, http2Limits: Partial<Http2Limits> = {}) => {
       const maxStreamsPerConnection = Math.min(limits.maxStreamsPerConnection, maxStreams);
       const serverLimits = { ...limits, maxStreamsPerConnection };
@@ -114,12 +114,11 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
       () => server.drain(),
       () => unauthenticatedServer.drain(),
     );
-    return (socket: Socket) => {
+    return (socket, peer) => {
       prefaces.read(socket, (outcome) => {
-        const isUnauthenticated = connections.isUnauthenticated(socket.remoteAddress ?? '');
-        if ('received' in outcome)
-          (isUnauthenticated ? unauthenticatedServer : server).serve(socket, outcome.received);
-        else connections.refuse(socket, kind, new ConnectionRefused(outcome.reason));
+        const chosen = isAuthenticated(peer) ? server : unauthenticatedServer;
+        if ('received' in outcome) chosen.serve(socket, peer, outcome.received);
+        else connections.refuse(socket, kind, new ConnectionRefused(outcome.reason), peer);
       });
     };
   };
@@ -131,7 +130,8 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
     return holdConnections(ready, {
       clock,
       signal: closing.signal,
-      refuse: (socket, reason) => connections.refuse(socket, kind, new ConnectionRefused(reason)),
+      refuse: (socket, peer, reason) =>
+        connections.refuse(socket, kind, new ConnectionRefused(reason), peer),
     });
   };
 

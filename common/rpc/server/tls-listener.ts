@@ -1,15 +1,10 @@
 import { constants } from 'node:crypto';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import {
-  createServer as createTlsServer,
-  DEFAULT_CIPHERS,
-  type Server as TlsServer,
-  type TLSSocket,
-} from 'node:tls';
+import { createSecureContext, DEFAULT_CIPHERS, TLSSocket, type SecureContext } from 'node:tls';
 import type { Clock } from '../../clock/clock.ts';
 import { SpiffeError } from '../../errors/spiffe-error.ts';
-import { ConnectionRefused, type Connection, type Connections } from './connections.ts';
-import type { PeerIdentity } from '../contract.ts';
+import { ConnectionRefused, type Connection, type Connections, type Serve } from './connections.ts';
+import type { PeerIdentity, RemotePeer } from '../contract.ts';
 import { presentedChain } from '../presented-chain.ts';
 import { hostAndPort } from '../../text/host-port.ts';
 import { bindSocketFile, type SocketFile } from './unix-listener.ts';
@@ -66,168 +61,146 @@ export async function listenOnTls(
   connections: Connections,
   time: TlsTimeouts,
   gate: HandshakeGate,
-  serve: (socket: Socket) => void,
+  serve: Serve,
 ): Promise<Server> {
-  const handshakes = createHandshakes(options, connections, time, serve);
+  const accept = acceptTls(options, connections, time, serve);
   const server = createServer({ noDelay: true }, (raw) => {
     // A socket that has already closed has no address and starts no handshake.
-    if (raw.remoteAddress !== undefined && !gate.take(raw.remoteAddress)) {
-      connections.refuseHandshake(raw);
-      return;
-    }
-    try {
-      handshakes.start(raw, connections.add(raw));
-    } catch (error) {
-      connections.refuse(raw, 'tls', error);
-    }
+    if (raw.remoteAddress === undefined || gate.take(raw.remoteAddress)) accept(raw);
+    else connections.refuseHandshake(raw);
   });
   await listening(server, options);
   return server;
 }
 
-/**
- * Like `listenOnTls`, on a Unix socket. Its connections have no addresses to distinguish them, so
- * each gets its own TLS server.
- */
+/** Like `listenOnTls`, on a Unix socket. */
 export function listenOnUnixTls(
   options: TlsIdentities & SocketFile,
   connections: Connections,
   time: TlsTimeouts,
-  serve: (socket: Socket) => void,
+  serve: Serve,
 ): Promise<Server> {
-  const server = createServer((raw) => {
-    try {
-      createHandshakes(options, connections, time, serve).start(raw, connections.add(raw));
-    } catch (error) {
-      connections.refuse(raw, 'tls', error);
-    }
-  });
-  return bindSocketFile(server, options);
+  return bindSocketFile(createServer(acceptTls(options, connections, time, serve)), options);
 }
 
 /** A connection whose handshake is in progress. */
 interface Pending extends Connection {
   readonly address: string;
   readonly connectedAtMs: number;
-  readonly raw: Socket;
-  /** Stops the timer. */
-  readonly settle: () => void;
 }
 
 /**
- * Runs TLS handshakes on sockets accepted by a plain server, so that each socket is tracked from
- * the start.
+ * Returns the function that runs the TLS handshake on a socket of a plain server, so that each
+ * socket is tracked from the start.
  */
-function createHandshakes(
-  options: TlsIdentities,
+function acceptTls(
+  { credentials, verifyClient }: TlsIdentities,
   connections: Connections,
   { clock, handshakeMs, unauthenticatedMs }: TlsTimeouts,
-  serve: (socket: Socket) => void,
-) {
-  const pending = new Map<string, Pending>();
-  const tls = createTlsServer({
-    requestCert: true,
-    // Node would verify against one merged list of authorities; Sigil verifies per trust domain.
-    rejectUnauthorized: false,
-    ALPNProtocols: ['h2'],
-    // Sigil's own timer enforces the timeout. Node's only reports it and leaves the connection
-    // open.
-    handshakeTimeout: 2 * handshakeMs,
-  });
-  const refresh = credentialsRefresher(tls, options.credentials);
-  const limitLifetime = (socket: Socket, id: string) => {
-    const cut = () => connections.cut(id, 'connected for too long without a client certificate');
-    socket.once('close', clock.after(unauthenticatedMs, cut));
+  serve: Serve,
+): (raw: Socket) => void {
+  const currentContext = secureContexts(credentials);
+  const serveClient = (socket: TLSSocket, pending: Pending) => {
+    const peer = admit(socket, pending, verifyClient, connections);
+    if (peer.identity === undefined) {
+      const cut = () =>
+        connections.cut(peer, 'connected for too long without a client certificate');
+      socket.once('close', clock.after(unauthenticatedMs, cut));
+    }
+    serve(socket, peer);
   };
-  const take = (socket: Socket): Pending | undefined => {
-    const found = pending.get(addressPairOf(socket));
-    found?.settle();
-    return found;
+  const start = (raw: Socket) => {
+    // Read the address now, because a closed socket no longer has it.
+    const address = raw.remoteAddress ?? '';
+    const pending = { ...connections.add(raw), address, connectedAtMs: clock.now() };
+    const cancelTimer = clock.after(handshakeMs, () =>
+      connections.refuse(raw, 'tls', new ConnectionRefused('no TLS handshake in time')),
+    );
+    raw.once('close', cancelTimer);
+    handshake(raw, currentContext(), {
+      done(socket) {
+        cancelTimer();
+        orRefuse(socket, () => serveClient(socket, pending));
+      },
+      failed: (cause) =>
+        connections.refuse(raw, 'tls', new ConnectionRefused('TLS handshake failed', { cause })),
+    });
   };
-  tls.on('secureConnection', (socket) => {
-    const connection = take(socket);
+  const orRefuse = (socket: Socket, work: () => void) => {
     try {
-      if (connection === undefined) throw new ConnectionRefused('connection is gone');
-      const isAuthenticated = admit(socket, connection, options.verifyClient, connections);
-      if (!isAuthenticated) limitLifetime(socket, connection.id);
-      serve(socket);
+      work();
     } catch (error) {
       connections.refuse(socket, 'tls', error);
     }
-  });
-  tls.on('tlsClientError', (cause, socket) => {
-    const raw = take(socket)?.raw;
-    if (raw !== undefined && !raw.destroyed) {
-      connections.refuse(raw, 'tls', new ConnectionRefused('TLS handshake failed', { cause }));
-    }
-    socket.destroy();
-  });
-  return {
-    start(raw: Socket, connection: Connection): void {
-      refresh();
-      const addressPair = addressPairOf(raw);
-      const expire = () =>
-        connections.refuse(raw, 'tls', new ConnectionRefused('no TLS handshake in time'));
-      const cancel = clock.after(handshakeMs, expire);
-      const settle = () => {
-        cancel();
-        pending.delete(addressPair);
-      };
-      raw.once('close', settle);
-      // Read the address now, because a closed socket no longer has it.
-      const address = raw.remoteAddress ?? '';
-      pending.set(addressPair, { ...connection, raw, settle, address, connectedAtMs: clock.now() });
-      tls.emit('connection', raw);
-    },
   };
+  return (raw) => orRefuse(raw, () => start(raw));
 }
 
-/** Returns a key for an open connection. A TLS socket does not expose its underlying socket. */
-function addressPairOf(socket: Socket): string {
-  return [socket.localAddress, socket.localPort, socket.remoteAddress, socket.remotePort].join(' ');
+/** Runs the server's side of a handshake. If the client just leaves, neither callback is called. */
+function handshake(
+  raw: Socket,
+  secureContext: SecureContext,
+  outcome: { done(socket: TLSSocket): void; failed(cause: Error): void },
+): void {
+  // Node sizes a TLS socket's read buffer by the bytes that have already arrived. Without any, it
+  // takes 64 KiB for the life of the connection.
+  raw.once('readable', () => {
+    if (raw.readableLength === 0) {
+      raw.destroy();
+      return;
+    }
+    const socket = new TLSSocket(raw, {
+      isServer: true,
+      secureContext,
+      requestCert: true,
+      // Node would verify against one merged list of authorities; Sigil verifies per trust domain.
+      rejectUnauthorized: false,
+      ALPNProtocols: ['h2'],
+    });
+    let isSecure = false;
+    socket.on('error', (cause: Error) => {
+      if (!isSecure && !raw.destroyed) outcome.failed(cause);
+    });
+    socket.once('secure', () => {
+      isSecure = true;
+      outcome.done(socket);
+    });
+  });
 }
 
-/** Verifies and registers a client. Returns true if it authenticated. */
+/** Verifies and counts a client. Throws if it is not acceptable. */
 function admit(
   socket: TLSSocket,
-  connection: Pending,
+  { address, closed, connectedAtMs, id: connectionId }: Pending,
   verify: VerifyClient,
   connections: Connections,
-): boolean {
-  socket.on('error', () => undefined);
+): RemotePeer {
   if (socket.alpnProtocol !== 'h2') throw new ConnectionRefused('client does not speak HTTP/2');
   if (socket.isSessionReused()) throw new ConnectionRefused('client resumed a TLS session');
+  const peer = { kind: 'remote', connectionId, address, connectedAtMs, closed } as const;
   const chain = presentedChain(socket);
-  const identity = chain.length === 0 ? {} : { identity: verify(chain) };
-  const { id, address, closed, connectedAtMs } = connection;
-  if (identity.identity !== undefined) {
-    connections.countSpiffeId(id, identity.identity.spiffeId);
-  }
-  connections.introduce(socket, {
-    kind: 'remote',
-    connectionId: id,
-    address,
-    connectedAtMs,
-    closed,
-    ...identity,
-  });
-  return identity.identity !== undefined;
+  if (chain.length === 0) return peer;
+  const identity = verify(chain);
+  connections.countSpiffeId(connectionId, identity.spiffeId);
+  return { ...peer, identity };
 }
 
-/** Returns a function that updates the TLS server's credentials if they have changed. */
-function credentialsRefresher(tls: TlsServer, credentials: () => TlsCredentials): () => void {
-  let current: TlsCredentials | undefined;
+/** Returns a getter for the TLS context, which is created again when the credentials change. */
+function secureContexts(credentials: () => TlsCredentials): () => SecureContext {
+  let cached: { readonly of: TlsCredentials; readonly context: SecureContext } | undefined;
   return () => {
-    const next = credentials();
-    if (next === current) return;
-    tls.setSecureContext({
-      cert: next.chainPem,
-      key: next.keyPem,
+    const of = credentials();
+    if (cached?.of === of) return cached.context;
+    const context = createSecureContext({
+      cert: of.chainPem,
+      key: of.keyPem,
       minVersion: 'TLSv1.2',
       ciphers: cipherList(),
+      honorCipherOrder: true,
       secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
     });
-    current = next;
+    cached = { of, context };
+    return context;
   };
 }
 

@@ -5,7 +5,8 @@ import { SpiffeError } from '../../errors/spiffe-error.ts';
 import { makeFolder } from '../../files/make-folder.ts';
 import { withFileMode } from '../../process/umask.ts';
 import type { PeerTracker } from '../../peertracker/peer-tracker.ts';
-import type { Connections } from './connections.ts';
+import type { LocalPeer } from '../contract.ts';
+import type { Connections, Serve } from './connections.ts';
 import { freeSocketPath } from './socket-file.ts';
 
 export interface SocketFile {
@@ -34,16 +35,17 @@ const maxPathBytes = 107;
 export async function listenOnUnixSocket(
   options: UnixListenOptions,
   connections: Connections,
-  serve: (socket: Socket) => void,
+  serve: Serve,
 ): Promise<Server> {
   const server = createServer((socket) => {
+    let peer: LocalPeer;
     try {
-      accept(socket, options.trackPeers, connections);
+      peer = accept(socket, options.trackPeers, connections);
     } catch (error) {
       connections.refuse(socket, 'unix', error);
       return;
     }
-    serve(socket);
+    serve(socket, peer);
   });
   return bindSocketFile(server, options);
 }
@@ -57,11 +59,11 @@ export async function bindSocketFile(server: Server, options: SocketFile): Promi
   return server;
 }
 
-function accept(socket: Socket, tracker: PeerTracker, connections: Connections): void {
+function accept(socket: Socket, tracker: PeerTracker, connections: Connections): LocalPeer {
   const { id, closed } = connections.add(socket);
   const peer = { kind: 'local', connectionId: id, ...tracker.track(socket), closed } as const;
   connections.countCaller(peer);
-  connections.introduce(socket, peer);
+  return peer;
 }
 
 async function claim({ path, folderMode = 0o755 }: SocketFile): Promise<void> {
