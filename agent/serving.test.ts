@@ -52,6 +52,16 @@ test('Serving.wait ends at the first sync or at the timeout', async () => {
   await late;
 });
 
+test('Serving.wait ends when its caller leaves, or has already left', async () => {
+  const { clock, serving } = createServing();
+  const caller = new AbortController();
+  const waiting = assert.rejects(serving.wait(30_000, caller.signal), { code: 'UNAVAILABLE' });
+  caller.abort();
+  await waiting;
+  await assert.rejects(serving.wait(30_000, caller.signal), { code: 'UNAVAILABLE' });
+  assert.equal(clock.pending, 0);
+});
+
 test('Serving.readiness yields each change once', async () => {
   const { serving, world } = createServing();
   const ending = new AbortController();

@@ -1,5 +1,6 @@
 import { messageOf, SpiffeError } from '../common/errors/spiffe-error.ts';
 import type { Clock } from '../common/clock/clock.ts';
+import type { CloseSignal } from '../common/rpc/contract.ts';
 import type { AgentState } from './svid/agent-state.ts';
 
 interface ServingOptions {
@@ -38,8 +39,8 @@ export class Serving {
   }
 
   /** As `check`, but waits for the first sync up to `ms`. */
-  async wait(ms: number, signal: AbortSignal): Promise<void> {
-    if (this.#isComing) await this.#firstSync(ms, signal);
+  async wait(ms: number, signal: CloseSignal): Promise<void> {
+    if (this.#isComing && !signal.aborted) await this.#firstSync(ms, signal);
     this.check();
   }
 
@@ -80,11 +81,11 @@ export class Serving {
     return this.#state.kind !== 'withdrawn' && !this.#options.isSynced();
   }
 
-  async #firstSync(ms: number, signal: AbortSignal): Promise<void> {
+  async #firstSync(ms: number, signal: CloseSignal): Promise<void> {
     const over = new AbortController();
     const cancel = this.#options.clock.after(ms, () => over.abort());
-    const ending = AbortSignal.any([signal, over.signal]);
-    while (this.#isComing && !ending.aborted) await this.#woken(ending);
+    signal.addEventListener('abort', () => over.abort());
+    while (this.#isComing && !over.signal.aborted) await this.#woken(over.signal);
     cancel();
   }
 

@@ -1,5 +1,4 @@
 import type { Clock } from '../common/clock/clock.ts';
-import { SpiffeError } from '../common/errors/spiffe-error.ts';
 import type { Logger } from '../common/log/logger.ts';
 import type { LocalPeer } from '../common/rpc/contract.ts';
 import { sameX509Authorities } from '../common/spiffe/bundle.ts';
@@ -14,7 +13,7 @@ import { defaultIdentity } from './resource-names.ts';
 import type { SdsTelemetry } from './telemetry.ts';
 
 /** Attests a caller, then opens the source of its identities. */
-export type SourceFor = (peer: LocalPeer, signal: AbortSignal) => Promise<IdentitySource>;
+export type SourceFor = (peer: LocalPeer) => Promise<IdentitySource>;
 
 export interface ConnectionDeps {
   readonly sourceFor: SourceFor;
@@ -40,8 +39,6 @@ export interface Watcher extends Pushable {
 export class SdsConnection implements Publisher, ViewReader {
   readonly peer: LocalPeer;
   readonly #deps: ConnectionDeps;
-  /** Aborts an attestation in progress. */
-  #attesting: AbortController | undefined;
   readonly #source: Promise<IdentitySource>;
   readonly #watchers = new Set<Watcher>();
   readonly #onEnd: () => void;
@@ -209,7 +206,6 @@ export class SdsConnection implements Publisher, ViewReader {
     this.#failure = error;
     this.#stopFollowing?.();
     this.#deps.queue.remove(this);
-    this.#attesting?.abort(new SpiffeError('CANCELLED', 'the connection ended'));
     for (const watcher of [...this.#watchers]) watcher.end(error);
     this.#onEnd();
   }
@@ -217,10 +213,7 @@ export class SdsConnection implements Publisher, ViewReader {
   async #attest(): Promise<IdentitySource> {
     const { clock, sourceFor, telemetry } = this.#deps;
     const startedMs = clock.monotonic();
-    const attesting = new AbortController();
-    this.#attesting = attesting;
-    const source = await sourceFor(this.peer, attesting.signal);
-    this.#attesting = undefined;
+    const source = await sourceFor(this.peer);
     telemetry.attested(clock.monotonic() - startedMs);
     if (this.#ended) return source;
     this.#opened = source;

@@ -60,8 +60,8 @@ function sdsMethods(
   { callers, serving, streams }: Workloads,
 ): readonly ServedMethod[] {
   return createSdsService({
-    sourceFor: async (peer, signal) => {
-      await serving.wait(sdsHoldMs, signal);
+    sourceFor: async (peer) => {
+      await serving.wait(sdsHoldMs, peer.closed);
       return callers.find(peer);
     },
     config: config.sds,

@@ -62,28 +62,28 @@ function bind(koffi: Koffi): NativePeerCalls {
   const poll = libc.func('int poll(_Inout_ uint8_t *, unsigned long, int)');
   const close = libc.func('int close(int)');
   const syscall = libc.func('long syscall(long, int, unsigned int)');
-  // Calls are synchronous, so they can share one buffer.
+  // Calls are synchronous, so they can share their buffers.
+  const found = new Int32Array(3);
+  const size = new Uint32Array(1);
+  const readOption = (socketFd: number, option: number, integers: number) => {
+    size[0] = integers * found.BYTES_PER_ELEMENT;
+    return getsockopt(socketFd, solSocket, option, found, size) === 0;
+  };
   const request = Buffer.alloc(8);
   request.writeInt16LE(pollIn, 4);
   let hasPidFs: boolean | undefined;
   const failed = () => ({ errno: koffi.errno() });
   return {
     credentials(socketFd) {
-      const found = new Int32Array(3);
-      const size = new Uint32Array([found.byteLength]);
-      if (getsockopt(socketFd, solSocket, soPeerCred, found, size) !== 0) {
+      if (!readOption(socketFd, soPeerCred, 3)) {
         throw new SpiffeError('UNAUTHENTICATED', `SO_PEERCRED failed with errno ${koffi.errno()}`);
       }
       const [pid = 0, uid = 0, gid = 0] = found;
       // uid_t and gid_t are unsigned.
       return { pid, uid: uid >>> 0, gid: gid >>> 0 };
     },
-    peerPidfd(socketFd) {
-      const found = new Int32Array([-1]);
-      const size = new Uint32Array([found.byteLength]);
-      const done = getsockopt(socketFd, solSocket, soPeerPidfd, found, size) === 0;
-      return done ? { fd: found[0] ?? -1 } : failed();
-    },
+    peerPidfd: (socketFd) =>
+      readOption(socketFd, soPeerPidfd, 1) ? { fd: found[0] ?? -1 } : failed(),
     openPidfd(pid) {
       const fd = syscall(pidfdOpen, pid, 0);
       return fd >= 0 ? { fd } : failed();

@@ -87,13 +87,16 @@ export function memoryOfProcess(
  * code, including Node's own, once flags change.
  *
  * Keeping the young generation small saves about 60 MB and costs a quarter more CPU when thousands
- * of streams open at once. Limiting heap growth between collections to 50 % saves as much again
- * while 5,000 streams open and close.
+ * of streams open at once. It is so small that waking other threads or collecting it early costs
+ * more than it saves. Limiting heap growth between collections to 50 % saves another 60 MB while
+ * 5,000 streams open and close.
  */
 export function keepHeapSmall(): void {
   // Node would otherwise keep a copy of the cache until the process exits.
   flushCompileCache();
   setFlagsFromString('--semi-space-growth-factor=1');
+  setFlagsFromString('--no-parallel-scavenge');
+  setFlagsFromString('--no-minor-gc-task');
   setFlagsFromString('--heap-growing-percent=50');
   setFlagsFromString('--flush-baseline-code');
 }
