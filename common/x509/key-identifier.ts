@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { SpiffeError } from '../errors/spiffe-error.ts';
 import { bitsOf, MalformedDer, parseDer, sequenceOf } from './der.ts';
 
@@ -7,7 +7,7 @@ import { bitsOf, MalformedDer, parseDer, sequenceOf } from './der.ts';
  * (RFC 5280 §4.2.1.2, method 1). It is not a security control. Throws KEY_INVALID.
  */
 export function subjectKeyIdOf(publicKeyDer: Uint8Array): Buffer {
-  return createHash('sha1').update(keyBits(publicKeyDer)).digest();
+  return hash('sha1', keyBits(publicKeyDer), 'buffer');
 }
 
 function keyBits(publicKeyDer: Uint8Array): Buffer {

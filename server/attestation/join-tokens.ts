@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { spiffeIdFrom, type SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
@@ -8,7 +8,7 @@ import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
  * usable token.
  */
 export function hashJoinToken(token: string): Uint8Array {
-  return new Uint8Array(createHash('sha256').update(token).digest());
+  return new Uint8Array(hash('sha256', token, 'buffer'));
 }
 
 /**

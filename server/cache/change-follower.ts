@@ -106,6 +106,7 @@ export class ChangeFollower {
       }
       this.#revision = last.revision;
       this.#isConsistent = true;
+      if (changes.length < pageSize) return;
     }
   }
 

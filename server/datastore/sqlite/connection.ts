@@ -143,7 +143,7 @@ export class Connection {
 
   #begin(durability: Durability): void {
     this.#setDurability(durability);
-    this.script('BEGIN IMMEDIATE');
+    this.run('BEGIN IMMEDIATE');
   }
 
   #finish<T>(work: () => T): T {
@@ -151,7 +151,7 @@ export class Connection {
     let result: T;
     try {
       result = work();
-      this.script('COMMIT');
+      this.run('COMMIT');
     } catch (error) {
       this.#rollback();
       throw error;
