@@ -4,7 +4,7 @@ import { FakeClock, settle } from '../../testkit/fake-clock.ts';
 import { ChangeFollower } from './change-follower.ts';
 
 /** Starts a follower of a change log in memory. Its clock stands still, so it never polls again. */
-async function follow(context: TestContext, onRefresh: (keys: readonly string[]) => void) {
+async function follow(context: TestContext, onRefresh: (keys: readonly string[]) => unknown) {
   const log: { revision: number; kind: string; key: string }[] = [];
   let notify = () => {};
   const follower = new ChangeFollower({
@@ -19,7 +19,7 @@ async function follow(context: TestContext, onRefresh: (keys: readonly string[])
     mirrors: {
       entry: {
         reload: () => Promise.resolve(),
-        refresh: (keys) => Promise.resolve(onRefresh(keys)),
+        refresh: async (keys) => void (await onRefresh(keys)),
       },
     },
     clock: new FakeClock(),
@@ -58,4 +58,23 @@ test('ChangeFollower applies a change of its own process that is stored during a
   notify();
   await settle();
   assert.deepEqual(applied, ['first', 'second']);
+});
+
+test('ChangeFollower never runs two refreshes at once, whenever it is asked to catch up', async (context) => {
+  let running = 0;
+  let mostAtOnce = 0;
+  const { follower, store } = await follow(context, async () => {
+    mostAtOnce = Math.max(mostAtOnce, ++running);
+    await Promise.resolve();
+    running--;
+  });
+  const calls = [];
+  for (let microtask = 0; microtask < 100; microtask++) {
+    store(`entry-${microtask}`);
+    calls.push(follower.catchUp());
+    await Promise.resolve();
+  }
+  await Promise.all(calls);
+  assert.equal(mostAtOnce, 1);
+  assert.equal(follower.revision, 100);
 });

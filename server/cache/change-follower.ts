@@ -75,9 +75,10 @@ export class ChangeFollower {
 
   /** Resolves when the mirrors show everything that was stored before the call. */
   async catchUp(): Promise<void> {
+    if (this.#next !== undefined) return this.#next;
     if (this.#running === undefined) return this.#run();
     // The current run may already have read the log, so queue one more run for all waiters.
-    this.#next ??= this.#running
+    this.#next = this.#running
       .catch(() => undefined)
       .then(() => {
         this.#next = undefined;
