@@ -3,7 +3,6 @@ import type { Socket } from 'node:net';
 
 /** An in-memory socket. It records writes, and `receive` delivers incoming bytes. */
 export class FakeSocket extends EventEmitter {
-  readonly remoteAddress = 'connection-1';
   readonly written: Buffer[] = [];
   destroyed = false;
   writableLength = 0;

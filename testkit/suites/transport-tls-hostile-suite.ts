@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
+import { duplexPair } from 'node:stream';
 import { suite, test, type TestContext } from 'node:test';
-import { connect as connectTls, type TLSSocket } from 'node:tls';
+import { connect as connectTls, type SecureVersion, type TLSSocket } from 'node:tls';
 import { defaultLimits } from '../../common/rpc/limits.ts';
 import type { RpcChannel } from '../../common/rpc/client/rpc-channel.ts';
 import { RecordedMetrics } from '../envoy/envoy-service.ts';
@@ -104,16 +105,18 @@ function malformedInput(transport: TransportUnderTest): void {
     await assertServed(dial({}));
   });
 
-  test('garbage below TLS after the handshake ends only its own connection', async (context) => {
-    const { address, dial } = await serveTls(context, transport);
-    const raw = await connectRawPaused(context, address);
-    const socket = connectTls({ socket: raw, rejectUnauthorized: false, ALPNProtocols: ['h2'] });
-    socket.on('error', () => undefined).resume();
-    await once(socket, 'secureConnect');
-    raw.write(noise(4096));
-    await waitForClose(raw);
-    await assertServed(dial({}));
-  });
+  for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
+    test(`garbage below ${maxVersion} ends its connection, even if the client ignores the alert`, async (context) => {
+      const { address, dial } = await serveTls(context, transport);
+      const { raw, secured, stopAnswering } = await tlsOverRaw(context, address, maxVersion);
+      secured.write(Buffer.concat([Buffer.from(http2Preface), settingsFrame]));
+      await once(secured, 'data');
+      stopAnswering();
+      raw.write(noise(4096));
+      await waitForClose(raw);
+      await assertServed(dial({}));
+    });
+  }
 
   test('handshakes with one corrupted byte affect only their own connection', async (context) => {
     const { address, dial } = await serveTls(context, transport);
@@ -287,14 +290,17 @@ async function clientHello(context: TestContext): Promise<Buffer> {
   return hello;
 }
 
-async function connectRawPaused(
+/** Starts TLS on a connection that also takes raw bytes. After `stopAnswering`, TLS hears nothing. */
+async function tlsOverRaw(
   context: TestContext,
-  { host, port }: { readonly host: string; readonly port: number },
-): Promise<Socket> {
-  const socket = connect(port, host);
-  context.after(() => socket.destroy());
-  await once(socket, 'connect');
-  return socket.on('error', () => undefined);
+  address: { readonly host: string; readonly port: number },
+  maxVersion: SecureVersion,
+) {
+  const raw = await connectRaw(context, address);
+  const [near, far] = duplexPair();
+  raw.pipe(far).pipe(raw);
+  const secured = await handshake(context, address, { socket: near, maxVersion });
+  return { raw, secured, stopAnswering: () => void raw.unpipe(far).resume() };
 }
 
 async function connectFrom(

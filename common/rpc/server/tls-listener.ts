@@ -102,6 +102,9 @@ function acceptTls(
   const currentContext = secureContexts(credentials);
   const serveClient = (socket: TLSSocket, pending: Pending) => {
     const peer = admit(socket, pending, verifyClient, connections);
+    // After a bad record, Node keeps the socket open and buffers all further input. Only this
+    // undocumented event reports it to a socket that has no `tls.Server`.
+    socket.on('_tlsError', () => connections.cut(peer, 'TLS failed after the handshake'));
     if (peer.identity === undefined) {
       const cut = () =>
         connections.cut(peer, 'connected for too long without a client certificate');
