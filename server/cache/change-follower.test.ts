@@ -19,7 +19,9 @@ async function follow(context: TestContext, onRefresh: (keys: readonly string[])
     mirrors: {
       entry: {
         reload: () => Promise.resolve(),
-        refresh: async (keys) => void (await onRefresh(keys)),
+        refresh: async (keys) => {
+          await onRefresh(keys);
+        },
       },
     },
     clock: new FakeClock(),
