@@ -87,9 +87,9 @@ export function memoryOfProcess(
  * code, including Node's own, once flags change.
  *
  * Keeping the young generation small saves about 60 MB and costs a quarter more CPU when thousands
- * of streams open at once. It is so small that waking other threads or collecting it early costs
- * more than it saves. Limiting heap growth between collections to 50 % saves another 60 MB while
- * 5,000 streams open and close.
+ * of streams open at once. At that size, parallel and early collections cost more CPU than they
+ * save. Limiting heap growth between collections to 50 % saves another 60 MB while 5,000 streams
+ * open and close.
  */
 export function keepHeapSmall(): void {
   // Node would otherwise keep a copy of the cache until the process exits.

@@ -75,6 +75,7 @@ export class ChangeFollower {
 
   /** Resolves when the mirrors show everything that was stored before the call. */
   async catchUp(): Promise<void> {
+    // Check this first: a queued run starts a few microtasks after `#running` is cleared.
     if (this.#next !== undefined) return this.#next;
     if (this.#running === undefined) return this.#run();
     // The current run may already have read the log, so queue one more run for all waiters.

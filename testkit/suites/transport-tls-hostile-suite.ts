@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
-import { duplexPair } from 'node:stream';
+import { connect, type Socket } from 'node:net';
 import { suite, test, type TestContext } from 'node:test';
-import { connect as connectTls, type SecureVersion, type TLSSocket } from 'node:tls';
+import type { TLSSocket } from 'node:tls';
 import { defaultLimits } from '../../common/rpc/limits.ts';
 import type { RpcChannel } from '../../common/rpc/client/rpc-channel.ts';
 import { RecordedMetrics } from '../envoy/envoy-service.ts';
@@ -25,7 +24,13 @@ import {
   textOf,
   type TransportUnderTest,
 } from './transport-parts.ts';
-import { credentialsOf, handshake, serveTls } from './transport-tls-parts.ts';
+import {
+  clientHello,
+  credentialsOf,
+  handshake,
+  serveTls,
+  tlsOverRaw,
+} from './transport-tls-parts.ts';
 
 /** Declares the contract tests for hostile peers on a TCP port, below and above TLS. */
 export function transportTlsHostileSuite(name: string, transport: TransportUnderTest): void {
@@ -273,34 +278,6 @@ function answerPings(socket: TLSSocket): void {
       socket.write(answer);
     }
   });
-}
-
-/** Captures the ClientHello of a real client. */
-async function clientHello(context: TestContext): Promise<Buffer> {
-  const listener = createServer().listen(0, '127.0.0.1');
-  context.after(() => listener.close());
-  await once(listener, 'listening');
-  const { port } = listener.address() as AddressInfo;
-  const socket = connectTls({ host: '127.0.0.1', port, ALPNProtocols: ['h2'] });
-  context.after(() => socket.destroy());
-  socket.on('error', () => undefined);
-  const [accepted] = (await once(listener, 'connection')) as [Socket];
-  context.after(() => accepted.destroy());
-  const [hello] = (await once(accepted, 'data')) as [Buffer];
-  return hello;
-}
-
-/** Starts TLS on a connection that also takes raw bytes. After `stopAnswering`, TLS hears nothing. */
-async function tlsOverRaw(
-  context: TestContext,
-  address: { readonly host: string; readonly port: number },
-  maxVersion: SecureVersion,
-) {
-  const raw = await connectRaw(context, address);
-  const [near, far] = duplexPair();
-  raw.pipe(far).pipe(raw);
-  const secured = await handshake(context, address, { socket: near, maxVersion });
-  return { raw, secured, stopAnswering: () => void raw.unpipe(far).resume() };
 }
 
 async function connectFrom(

@@ -1,6 +1,13 @@
 import { once } from 'node:events';
+import { createServer, type AddressInfo, type Socket } from 'node:net';
+import { duplexPair } from 'node:stream';
 import type { TestContext } from 'node:test';
-import { connect as connectTls, type ConnectionOptions, type TLSSocket } from 'node:tls';
+import {
+  connect as connectTls,
+  type ConnectionOptions,
+  type SecureVersion,
+  type TLSSocket,
+} from 'node:tls';
 import { systemClock } from '../../common/clock/clock.ts';
 import { silentLogger } from '../../common/log/logger.ts';
 import type { Peer, ServedMethod } from '../../common/rpc/contract.ts';
@@ -14,7 +21,7 @@ import { certificatesToPem, encodePem } from '../../common/x509/pem.ts';
 import { verifyX509Svid } from '../../common/x509/svid.ts';
 import { FakeClock } from '../fake-clock.ts';
 import { createTestCa, type TestCa } from '../pki/test-ca.ts';
-import { ask, chat, type TransportUnderTest } from './transport-parts.ts';
+import { ask, chat, connectRaw, type TransportUnderTest } from './transport-parts.ts';
 
 const host = '127.0.0.1';
 
@@ -108,4 +115,32 @@ export async function handshake(
   await once(socket, 'secureConnect');
   socket.on('error', () => undefined).resume();
   return socket;
+}
+
+/** Captures the ClientHello of a real client. */
+export async function clientHello(context: TestContext): Promise<Buffer> {
+  const listener = createServer().listen(0, '127.0.0.1');
+  context.after(() => listener.close());
+  await once(listener, 'listening');
+  const { port } = listener.address() as AddressInfo;
+  const socket = connectTls({ host: '127.0.0.1', port, ALPNProtocols: ['h2'] });
+  context.after(() => socket.destroy());
+  socket.on('error', () => undefined);
+  const [accepted] = (await once(listener, 'connection')) as [Socket];
+  context.after(() => accepted.destroy());
+  const [hello] = (await once(accepted, 'data')) as [Buffer];
+  return hello;
+}
+
+/** Starts TLS on a connection that also takes raw bytes. `stopAnswering` discards all later input. */
+export async function tlsOverRaw(
+  context: TestContext,
+  address: { readonly host: string; readonly port: number },
+  maxVersion: SecureVersion,
+) {
+  const raw = await connectRaw(context, address);
+  const [near, far] = duplexPair();
+  raw.pipe(far).pipe(raw);
+  const secured = await handshake(context, address, { socket: near, maxVersion });
+  return { raw, secured, stopAnswering: () => void raw.unpipe(far).resume() };
 }

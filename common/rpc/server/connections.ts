@@ -123,7 +123,7 @@ export class Connections {
     socket.destroy();
   }
 
-  /** Closes a connection that exceeded a limit, with all its calls. */
+  /** Closes a connection that is being served, with all its calls, and logs the reason. */
   cut(peer: Peer, reason: string): void {
     const socket = this.#open.get(peer.connectionId)?.socket;
     if (socket === undefined || socket.destroyed) return;

@@ -29,7 +29,7 @@ export class SqliteChanges implements ChangeLog {
   }
 
   async since(revision: number, limit: number): Promise<readonly Change[] | undefined> {
-    // With a bare parameter as the limit, SQLite would prepare the statement again for each run.
+    // Without the `+` in `LIMIT +?`, SQLite would prepare the statement again for each run.
     const rows = this.#connection.all(
       'SELECT revision, kind, key FROM changes WHERE revision > ? ORDER BY revision LIMIT +?',
       revision,
