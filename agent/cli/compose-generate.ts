@@ -50,7 +50,7 @@ export const composeGenerate = defineCommand({
     stdout.write(`Wrote ${flags.o}. The namespace is ${namespace}, and policies go into ${policies}.
 
 ${services.map((one) => `  ${one.name.padEnd(width)}  ${serviceText(one)}\n`).join('')}
-Start the project, and print the link to its console:
+${socketHint(env)}Start the project, and print the link to its console:
 
   ${compose} up --wait
   ${compose} logs sigil-console
@@ -67,6 +67,19 @@ function findComposeFiles(): string[] {
       .find((file) => existsSync(file));
   const [main, override] = [find(''), find('.override')];
   return main === undefined ? [] : [main, ...(override === undefined ? [] : [override])];
+}
+
+/** The agent mounts Docker's default socket. Docker Desktop and Colima have it in their VM, whatever DOCKER_HOST says. */
+function socketHint(env: Readonly<Record<string, string | undefined>>): string {
+  const socket = /^unix:\/\/(?!(?:\/var)?\/run\/docker\.sock$)(.+)/.exec(
+    env['DOCKER_HOST'] ?? '',
+  )?.[1];
+  if (socket === undefined || env['SIGIL_DOCKER_SOCKET']) return '';
+  return `DOCKER_HOST is not the default socket. Unless Docker runs in a virtual machine, tell the agent:
+
+  export SIGIL_DOCKER_SOCKET=${quoted(socket)}
+
+`;
 }
 
 function serviceText(service: Override['services'][number]): string {

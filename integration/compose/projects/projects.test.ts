@@ -3,8 +3,11 @@ import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
+import { temporaryFolder } from '../../../testkit/temporary-folder.ts';
 import { eventually, when } from '../../harness/poll.ts';
 import { prerequisite } from '../../harness/prerequisite.ts';
+import { runCliOrFail } from '../../harness/programs.ts';
+import { projectRoot } from '../../harness/project.ts';
 import { standIns } from '../harness/compose-project.ts';
 import { docker } from '../harness/docker.ts';
 import { MeshedProject } from './meshed-project.ts';
@@ -234,4 +237,20 @@ suite('Redis with a replica', { timeout: 600_000 }, () => {
     assert.match(project.report, /exporter +left out: it shares the network of primary/);
     assert.match(await project.compose(['up', '--exit-code-from', 'tests', 'tests']), /hello/);
   });
+});
+
+test('compose generate prints the variable to set when DOCKER_HOST names another socket', async () => {
+  const folder = temporaryFolder();
+  writeFileSync(join(folder, 'compose.yaml'), 'services: { web: { image: nginx } }\n');
+  const socket = join(folder, 'my docker.sock');
+  const generate = (...variables: readonly string[]) =>
+    runCliOrFail([
+      ...['env', '-u', 'DOCKER_HOST', '-u', 'SIGIL_DOCKER_SOCKET', ...variables],
+      ...[process.execPath, join(projectRoot, 'agent/main.ts'), 'compose', 'generate'],
+      ...['-f', join(folder, 'compose.yaml'), '-o', join(folder, 'compose.sigil.yaml')],
+    ]);
+  const host = `DOCKER_HOST=unix://${socket}`;
+  assert.ok((await generate(host)).includes(`\n  export SIGIL_DOCKER_SOCKET='${socket}'\n`));
+  assert.doesNotMatch(await generate(host, `SIGIL_DOCKER_SOCKET=${socket}`), /DOCKER_SOCKET/);
+  assert.doesNotMatch(await generate(), /DOCKER_SOCKET/);
 });
