@@ -69,13 +69,16 @@ function findComposeFiles(): string[] {
   return main === undefined ? [] : [main, ...(override === undefined ? [] : [override])];
 }
 
-/** The agent mounts Docker's default socket. Docker Desktop and Colima have it in their VM, whatever DOCKER_HOST says. */
+/**
+ * Returns a hint if DOCKER_HOST differs from the socket that the agent will mount. With
+ * Docker in a virtual machine the default is still right, because mounts use the paths in there.
+ */
 function socketHint(env: Readonly<Record<string, string | undefined>>): string {
-  const socket = /^unix:\/\/(?!(?:\/var)?\/run\/docker\.sock$)(.+)/.exec(
-    env['DOCKER_HOST'] ?? '',
-  )?.[1];
+  const socket = /^unix:\/\/(.+)/.exec(env['DOCKER_HOST'] ?? '')?.[1];
   if (socket === undefined || env['SIGIL_DOCKER_SOCKET']) return '';
-  return `DOCKER_HOST is not the default socket. Unless Docker runs in a virtual machine, tell the agent:
+  if (['/var/run/docker.sock', '/run/docker.sock'].includes(socket)) return '';
+  return `The agent needs Docker's socket, and DOCKER_HOST is not the default one.
+Unless Docker runs in a virtual machine, as Docker Desktop does, run this first:
 
   export SIGIL_DOCKER_SOCKET=${quoted(socket)}
 

@@ -253,4 +253,5 @@ test('compose generate prints the variable to set when DOCKER_HOST names another
   assert.ok((await generate(host)).includes(`\n  export SIGIL_DOCKER_SOCKET='${socket}'\n`));
   assert.doesNotMatch(await generate(host, `SIGIL_DOCKER_SOCKET=${socket}`), /DOCKER_SOCKET/);
   assert.doesNotMatch(await generate(), /DOCKER_SOCKET/);
+  assert.doesNotMatch(await generate('DOCKER_HOST=unix:///var/run/docker.sock'), /DOCKER_SOCKET/);
 });

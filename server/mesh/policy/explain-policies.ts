@@ -23,17 +23,17 @@ export function explainWithPolicies(mesh: ClusterMesh, from: Pod, to: Pod | Serv
     );
     return {
       ...path,
-      ...(isDenied && { outcome: 'denied' as const, message: denialOf(path) }),
+      ...(isDenied && { outcome: 'denied' as const, message: denialMessage(path) }),
       policies: [...distinct.values()].slice(0, maxVerdicts),
     };
   });
 }
 
-/** The message of an mTLS route names the identities that the caller accepts, which would read as the cause of the denial. */
-function denialOf({ outcome, message }: { outcome: string; message: string }): string {
+/** Describes a denied route. Drops the identities of an mTLS route, which would look like the cause of the denial. */
+function denialMessage({ outcome, message }: { outcome: string; message: string }): string {
   return outcome === 'mtls'
-    ? 'the policies deny the call after the mTLS handshake'
-    : `the policies deny the call, which is plain: ${message}`;
+    ? 'the called sidecar denies the call after the mTLS handshake'
+    : `the called sidecar denies the call, which is plain: ${message}`;
 }
 
 /** Returns the pods and ports that a route leads to. `explainCall` ends `via` with the address and port that are called. */

@@ -154,7 +154,7 @@ test('mesh explain names the rule that allows a call, or the rule to add', (t) =
     await apply(meshPolicy('shop/orders', []));
     assert.match(
       (await run(explain)).out,
-      /\n {2}denied: the policies deny the call after the mTLS handshake\n {2}policy: denied: .*add \{ from: \[\{ serviceAccount: web \}\], ports: \[8080\] \}/,
+      /\n {2}denied: the called sidecar denies the call after the mTLS handshake\n {2}policy: denied: .*add \{ from: \[\{ serviceAccount: web \}\], ports: \[8080\] \}/,
     );
     await after(deploymentPod('shop/orders-1', { record: { protocol: 1 } }));
     assert.match(
@@ -173,7 +173,7 @@ test('mesh explain says why a denied call is plain', (t) =>
     await apply(meshPolicy('shop/orders', fromWeb(8080)));
     assert.match(
       (await run(explain)).out,
-      /denied: the policies deny the call, which is plain: pod shop\/web-1 has no sidecar\n {2}policy: denied: .*plaintext: true/,
+      /denied: the called sidecar denies the call, which is plain: pod shop\/web-1 has no sidecar\n {2}policy: denied: .*plaintext: true/,
     );
   }));
 
