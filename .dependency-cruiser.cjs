@@ -107,7 +107,7 @@ module.exports = {
       name: 'sql-drivers-only-in-datastore',
       severity: 'error',
       from: { pathNot: ['^server/datastore/', '^node_modules', test] },
-      to: { path: '(node_modules/pg/|^(node:)?sqlite$)' },
+      to: { path: '(node_modules/(pg|mysql2)/|^(node:)?sqlite$)' },
     },
     {
       name: 'forge-only-in-common-x509',
