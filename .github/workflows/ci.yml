@@ -1,4 +1,4 @@
-# Runs each suite of .ci/run as a job of its own.
+# Runs each suite of `.ci/run all` as a job of its own.
 name: CI
 on:
   push:
@@ -26,6 +26,8 @@ jobs:
         suite: ${{ fromJSON(needs.list.outputs.suites) }}
     env:
       SUITE: ${{ matrix.suite }}
+      # Root and the runner's user must find the same peers.
+      XDG_CACHE_HOME: /var/tmp/cache
     steps:
       - uses: actions/checkout@v4
         with:
@@ -39,6 +41,11 @@ jobs:
           go-version: '1.26'
           cache: false
       - uses: mamba-org/setup-micromamba@v2
+      # The scripts that install the peers hold their versions. Each suite has a cache of its own, because it installs only its peers.
+      - uses: actions/cache@v4
+        with:
+          path: ${{ env.XDG_CACHE_HOME }}/sigil
+          key: peers-${{ matrix.suite }}-${{ hashFiles('scripts/setup*.sh', 'scripts/requirements-*.txt', 'integration/kubernetes/cluster/*.sh', 'integration/**/go.mod', 'integration/clients/build.sh') }}
       # One test restarts Docker, so the suite must start an engine of its own.
       - if: matrix.suite == 'compose'
         run: sudo systemctl stop docker.socket docker.service
@@ -47,3 +54,5 @@ jobs:
       # Setup installs packages, and several suites create network namespaces.
       - if: matrix.suite != 'unit'
         run: sudo --preserve-env env "PATH=$PATH" .ci/run "$SUITE"
+      # The cache is saved by the runner's user.
+      - run: sudo mkdir -p "$XDG_CACHE_HOME" && sudo chown -R "$USER" "$XDG_CACHE_HOME"

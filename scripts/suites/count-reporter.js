@@ -1,10 +1,12 @@
-// A node:test reporter that writes one JSON line with the counts and failures of a run. .ci/run sums these lines, and repeats
-// the failures at its end, because a CI host may keep only the end of a long log.
+// A node:test reporter that writes one JSON line with the counts and failures of a run, and the seconds of each file.
+// .ci/run sums these lines, and repeats the failures at its end, because a CI host may keep only the end of a long log.
+import { relative } from 'node:path';
 import { inspect } from 'node:util';
 
 /** @param {AsyncIterable<{ type: string, data: any }>} events */
 export default async function* countReporter(events) {
   const failures = [];
+  const seconds = {};
   for await (const { type, data } of events) {
     if (type === 'test:fail' && data.details.error.failureType !== 'subtestsFailed') {
       failures.push(`${data.name}: ${describe(data.details.error.cause ?? data.details.error)}`);
@@ -14,11 +16,13 @@ export default async function* countReporter(events) {
       failures.push(...data.tests.map(({ name }) => `${name}: still ran when the suite was ended`));
       yield `${JSON.stringify({ passed: 0, failed: failures.length, skipped: 0, failures })}\n`;
     }
+    if (type === 'test:summary' && data.file !== undefined)
+      seconds[relative('.', data.file)] = Math.round(data.duration_ms / 1000);
     // The summary without a file is the one of the whole run.
     if (type === 'test:summary' && data.file === undefined) {
       const { passed, failed, skipped, cancelled, todo } = data.counts;
       const counts = { passed, failed: failed + cancelled, skipped: skipped + todo };
-      yield `${JSON.stringify({ ...counts, failures })}\n`;
+      yield `${JSON.stringify({ ...counts, failures, seconds })}\n`;
     }
   }
 }

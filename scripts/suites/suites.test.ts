@@ -1,37 +1,45 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { filesOfSuite, findTestFiles, quickFiles, slowFiles } from './suites.ts';
+import { filesBySuite, findTestFiles, globsOf, quickFiles, scripts, slowFiles } from './suites.ts';
+import { touchedSuites } from './touched.ts';
 
-const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
-const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
-// test:fuzz repeats files of another suite with more rounds, and .ci/run leaves it out.
-const suites = Object.entries(scripts).filter(([name]) => /^test(:(?!fuzz)|$)/.test(name));
-
-/** The files that an npm script runs: by `--suite`, or by the globs in it and in its scripts/test-*.sh. */
-function filesOf(command: string): string[] {
-  if (command === 'bash scripts/test.sh') return filesOfSuite('unit');
-  const [, suite] = /--suite (\w+)/.exec(command) ?? [];
-  if (suite !== undefined) return filesOfSuite(suite);
-  const text = command.replace(/scripts\/test-\w+\.sh/, read);
-  return (text.match(/\w[\w*{},/-]*\.test\.ts/g) ?? []).flatMap((glob) => findTestFiles(glob));
-}
-
-test('every test file belongs to exactly one suite', () => {
-  const runs = suites.flatMap(([name, command]) =>
-    filesOf(command).map((file) => ({ file, name })),
-  );
+test('every test file belongs to exactly one suite of the full run', () => {
+  const suites = [...filesBySuite()];
   const files = findTestFiles();
   assert.ok(files.includes('scripts/suites/suites.test.ts'));
   const misplaced = files
-    .map((file) => ({ file, suites: runs.flatMap((run) => (run.file === file ? run.name : [])) }))
-    .filter((one) => one.suites.length !== 1);
+    .map((file) => ({ file, suites: suites.filter(([, own]) => own.includes(file)).length }))
+    .filter((one) => one.suites !== 1);
   assert.deepEqual(misplaced, []);
 });
 
-test('every glob in suites.ts matches a file', () => {
+test('every glob in suites.ts and in the scripts of the gate matches a file', () => {
+  const gate = Object.keys(scripts).filter((name) => name.startsWith('gate:'));
+  assert.notEqual(gate.length, 0);
   assert.deepEqual(
-    [...quickFiles, ...slowFiles].filter((glob) => findTestFiles(glob).length === 0),
+    [...quickFiles, ...slowFiles, ...gate.flatMap((name) => globsOf(scripts[name]!))].filter(
+      (glob) => findTestFiles(glob).length === 0,
+    ),
     [],
   );
+});
+
+test('touchedSuites selects the suites of mapped paths and of test files', () => {
+  assert.deepEqual(touchedSuites(['CHANGELOG.md']), ['check', 'unit']);
+  assert.deepEqual(touchedSuites(['simulation/run.ts', 'integration/mesh/http.test.ts']), [
+    'check',
+    'unit',
+    'simulation',
+    'mesh',
+  ]);
+});
+
+test('touchedSuites selects all suites when one path is not mapped', () => {
+  assert.deepEqual(touchedSuites(['simulation/run.ts', 'common/x509/path.ts']), ['all']);
+});
+
+test('touchedSuites names only suites that .ci/run knows', () => {
+  const paths = ['mesh/a', 'manifests/a', 'compose/a', 'server/takeover/a', 'server/vault/a'];
+  const known = new Set(['check', ...filesBySuite().keys()]);
+  assert.deepEqual(new Set(touchedSuites(paths)).difference(known), new Set());
 });

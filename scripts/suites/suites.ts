@@ -3,7 +3,9 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join, matchesGlob } from 'node:path';
 
-const root = join(import.meta.dirname, '../..');
+export const root = join(import.meta.dirname, '../..');
+const read = (path: string) => readFileSync(join(root, path), 'utf8');
+export const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
 
 /** Files in other suites' folders that `npm test` runs. */
 export const quickFiles = [
@@ -33,8 +35,27 @@ export function findTestFiles(glob = '**/*.test.ts'): string[] {
   return globSync(glob, { cwd: root, exclude: ['node_modules', 'dist'] }).sort();
 }
 
+/** Returns the files of each suite of `.ci/run all`. That leaves out `test:fuzz`, which repeats files with more rounds. */
+export function filesBySuite(): Map<string, readonly string[]> {
+  const suites = new Map([['unit', filesOfSuite('unit')]]);
+  for (const [script, command] of Object.entries(scripts)) {
+    const name = /^test:(?!fuzz)(.+)/.exec(script)?.[1];
+    if (name === undefined) continue;
+    const isAssignedHere = command.includes(`--suite ${name}`);
+    const text = command.replace(/scripts\/test-\w+\.sh/, read);
+    const named = globsOf(text).flatMap((glob) => findTestFiles(glob));
+    suites.set(name, isAssignedHere ? filesOfSuite(name) : named);
+  }
+  return suites;
+}
+
+/** Returns the globs of test files in a shell command. */
+export function globsOf(command: string): string[] {
+  return command.match(/\w[\w*{},./-]*\.test\.ts/g) ?? [];
+}
+
 /** Returns the files that this module assigns to a suite. */
-export function filesOfSuite(suite: string): string[] {
+function filesOfSuite(suite: string): string[] {
   return findTestFiles().filter((file) => findSuite(file) === suite);
 }
 
@@ -45,7 +66,7 @@ function findSuite(file: string): string | undefined {
   if (matches('simulation/**')) return 'simulation';
   if (matches('{integration,observability,testcontainers}/**')) return undefined;
   // A file beside the code that starts a peer goes to the suite that has the peer.
-  const source = readFileSync(join(root, file), 'utf8');
+  const source = read(file);
   if (/\benvoyBinary\(/.test(source)) return 'local';
   if (/\bwithPostgres\(/.test(source)) return 'postgres';
   return matches(...slowFiles) ? 'slow' : 'unit';
