@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs all static checks: format, types, lint, unused exports, direction rules, generated code and the chart. Stops at
+# Runs all static checks: format, types, lint of TypeScript, shell and Lua, unused exports, direction rules, generated code and the chart. Stops at
 # the first check that fails. Works from any directory.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -9,6 +9,11 @@ step() { printf '\n== %s\n' "$1"; }
 
 step format
 prettier --check . --log-level warn
+
+step 'shell and Lua'
+linters=$(bash scripts/setup-linters.sh)
+git ls-files -z --cached --others --exclude-standard '*.sh' .ci/run 'mesh/cni/*' | xargs -0 "$linters/shellcheck" --severity=warning
+"$linters/selene" --quiet --no-summary --config mesh/sidecar/lua/selene.toml mesh/sidecar/lua
 
 step types
 tsc --noEmit -p tsconfig.json

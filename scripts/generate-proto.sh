@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Generates proto/gen from the vendored .proto files, so that builds need neither protoc nor the network. With --check
 # it generates into a temporary directory and fails if proto/gen differs.
+# shellcheck disable=SC2046 # Lists of our own file names are split into arguments.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 export PATH="$PWD/node_modules/.bin:$PATH"

@@ -13,8 +13,8 @@ addons=$("$here/build-addons.sh")
 
 # image NAME PROGRAM [FOLDER]: FOLDER is where the official image has the program.
 image() {
-  local name=$1 program=$2 folder=${3:-} root
-  local archive=$out/$(basename "$program")-$(echo "$name $program" | cksum | cut -d' ' -f1).tar
+  local name=$1 program=$2 folder=${3:-} root archive
+  archive=$out/$(basename "$program")-$(echo "$name $program" | cksum | cut -d' ' -f1).tar
   [ ! -e "$archive" ] || return 0
   root=$(mktemp -d "$out/.root-XXXXXX")
   install -D -m 755 "$program" "$root/root$folder/$(basename "$program")"

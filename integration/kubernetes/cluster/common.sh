@@ -1,4 +1,5 @@
 # Sourced by the scripts of this folder: versions, cache paths and logging.
+# shellcheck shell=bash disable=SC2034 # Those scripts use the variables.
 default_version=${SIGIL_KUBERNETES_VERSION:-v1.37.2}
 kubeadm_version=v1.34.3
 coredns_version=v1.12.1

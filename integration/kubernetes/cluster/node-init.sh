@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # PID 1 of a tier 2 node; node.sh starts it in new namespaces. When it ends, everything on the node ends.
+# shellcheck disable=SC2154 # node.sh writes the variables into variables.sh.
 set -euo pipefail
 node=$1
 # shellcheck disable=SC1091

@@ -1,5 +1,6 @@
 # Sourced by up.sh and join.sh. Starts a tier 2 node: one process tree in its own namespaces, with node-init.sh as PID
 # 1. The first node uses the cluster's folder, and other nodes use subfolders of it.
+# shellcheck shell=bash disable=SC2154 # Those scripts set the variables.
 
 # start_node FOLDER INDEX: returns when the node is ready.
 start_node() {

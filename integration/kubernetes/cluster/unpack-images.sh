@@ -58,7 +58,8 @@ for archive in "$@"; do
 done
 copy "$state" "$target"
 # Delete the states that were unused for two hours. Rename each first, so that an interrupted delete leaves no partial state.
-for state in $(find "$states" -mindepth 1 -maxdepth 1 -mmin +120 -name '????????????????' -printf '%f\n'); do
+mapfile -t unused < <(find "$states" -mindepth 1 -maxdepth 1 -mmin +120 -name '????????????????' -printf '%f\n')
+for state in "${unused[@]}"; do
   rm -rf "$states/partial"
   mv "$states/$state" "$states/partial"
 done

@@ -40,7 +40,7 @@ done
 [ -n "$run" ] || fail 'say --run FOLDER'
 [ -z "$like" ] || [ "$tier" = 2 ] || fail '--like needs --tier 2'
 
-"$here/packages.sh" $([ "$tier" = 1 ] || echo --node)
+if [ "$tier" = 1 ]; then "$here/packages.sh"; else "$here/packages.sh" --node; fi
 bin=$("$here/build.sh" ${version:+--version "$version"} ${like:+--like "$like"})
 [ ! -e "$run" ] || "$here/down.sh" "$run"
 mkdir -p "$run"/{logs,pki,etcd}
@@ -51,6 +51,7 @@ cat >"$run/env.sh" <<ENV
 export KUBECONFIG=$pki/admin.conf API_URL=$api_url CA=$pki/ca.crt ADMIN_TOKEN=$(cat "$pki/admin.token")
 export KUBERNETES_BIN=$bin KUBECACHEDIR=$run/kubectl-cache
 ENV
+# shellcheck disable=SC2054 # The commas are part of the flags.
 apiserver_flags=(
   --allow-privileged=true --authorization-mode=Node,RBAC --enable-admission-plugins=NodeRestriction
   --client-ca-file="$pki/ca.crt" --tls-cert-file="$pki/apiserver.crt" --tls-private-key-file="$pki/apiserver.key"
