@@ -4,12 +4,9 @@
  */
 import { z } from 'zod';
 import type { KubeObject, Labels } from '../../common/kube/kube-object.ts';
-import {
-  labelSelectorSchema,
-  requirementsOf,
-  type LabelRequirement,
-} from '../../common/kube/label-selector.ts';
+import { requirementsOf, type LabelRequirement } from '../../common/kube/label-selector.ts';
 import { selectPolicies, type RequestRule } from './decision.ts';
+import { ruleSchema, specSchema, type callerSchema } from './schema.ts';
 
 export const policyGroup = 'sigil.dev';
 export const policyApiVersion = `${policyGroup}/v1alpha1`;
@@ -60,19 +57,23 @@ export function readPolicy({ metadata, spec = {} }: KubeObject): MeshPolicy {
     return data;
   };
   const selector = parse(
-    selectorSchema,
+    specSchema.shape.podSelector,
     spec['podSelector'],
     ['podSelector'],
     'the policy selects every pod of the namespace and allows nobody',
   );
-  const given = parse(specSchema, spec, [], 'the policy allows nobody')?.rules ?? [];
+  const given = parse(outlineSchema, spec, [], 'the policy allows nobody')?.rules ?? [];
   const rules = (selector === undefined ? [] : given).map((rule, index) => {
     const {
       from = [],
       ports = [],
       http = [],
     } = parse(ruleSchema, rule, ['rules', index], 'the rule allows nobody') ?? {};
-    return { from, ports, http };
+    const requests = http.map(({ methods = [], pathPrefix = '' }) => ({
+      methods,
+      path_prefix: pathPrefix.replace(/\/$/, ''),
+    }));
+    return { from, ports, http: requests };
   });
   return {
     namespace: metadata.namespace ?? '',
@@ -84,57 +85,8 @@ export function readPolicy({ metadata, spec = {} }: KubeObject): MeshPolicy {
   };
 }
 
-const selectorSchema = z.strictObject(labelSelectorSchema.shape);
-
-const specSchema = z.strictObject({
+/** Leaves the selector and each rule to be parsed alone, so that an error in one of them has a consequence of its own. */
+const outlineSchema = specSchema.extend({
   podSelector: z.unknown().optional(),
-  mode: z.enum(['Audit', 'Enforce']),
   rules: z.array(z.unknown()).default([]),
-});
-
-const callerSchema = z
-  .strictObject({
-    serviceAccount: z
-      .string()
-      .regex(/^[a-z\d]([-a-z\d.]{0,251}[a-z\d])?$/, 'must be the name of a service account'),
-    namespace: z
-      .string()
-      .regex(/^[a-z\d]([-a-z\d]{0,61}[a-z\d])?$/, 'must be the name of a namespace'),
-    spiffeID: z
-      .string()
-      .max(2048)
-      .regex(/^spiffe:\/\/[-a-z\d._]+(\/[-\w.]+)+$/, 'must be an exact SPIFFE ID with a path'),
-    plaintext: z.literal(true),
-  })
-  .partial()
-  .refine(
-    ({ serviceAccount, namespace, spiffeID, plaintext }) =>
-      [serviceAccount ?? namespace, spiffeID, plaintext].filter(Boolean).length === 1,
-    'must have exactly one of serviceAccount, namespace, spiffeID and plaintext, or serviceAccount with namespace',
-  );
-
-const requestSchema = z
-  .strictObject({
-    methods: z
-      .array(z.string().regex(/^[A-Z-]{1,32}$/, 'must be an HTTP method in capitals'))
-      .min(1)
-      .optional(),
-    pathPrefix: z
-      .string()
-      .max(1024)
-      .regex(
-        /^(?=\/)(\/[-\w~:@!$&'()*+,=][-\w.~:@!$&'()*+,=]*|\/\.[-\w~][-\w.~]*)*\/?$/,
-        'must be a normalised path without %, ; or a query',
-      )
-      .optional(),
-  })
-  .transform(({ methods = [], pathPrefix = '' }) => ({
-    methods,
-    path_prefix: pathPrefix.replace(/\/$/, ''),
-  }));
-
-const ruleSchema = z.strictObject({
-  from: z.array(callerSchema).min(1),
-  ports: z.array(z.int().min(1).max(65_535)).min(1).optional(),
-  http: z.array(requestSchema).min(1).optional(),
 });

@@ -1,4 +1,4 @@
-// Writes the chart's schema, and renders the kustomize folders from the chart. With --check it
+// Writes the chart's schema and the CRD of MeshPolicy, and renders the kustomize folders from the chart. With --check it
 // writes nothing and fails on a difference.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -6,12 +6,14 @@ import { format, resolveConfig } from 'prettier';
 import { stringify } from 'yaml';
 import { overlays, renderBase, renderDriver, renderOverlay } from '../chart/folders.ts';
 import { baseFolder, overlayFolder, type Folder } from '../chart/kustomization.ts';
+import { policyCrd } from '../chart/policy-crd.ts';
 import { manifestsFolder } from '../chart/render.ts';
 import { valuesJsonSchema } from '../chart/values-schema.ts';
 
 const notice = '# Generated from manifests/chart by `npm run generate:manifests`.\n';
 
 await write('chart/values.schema.json', JSON.stringify(valuesJsonSchema()));
+await write('chart/files/crds/mesh/meshpolicies.yaml', policyCrd());
 // The component manifests/registry reads that setting.
 await writeFolder('base', baseFolder(renderBase(), 'sigil', { REGISTRY: 'sigil.invalid' }));
 await writeFolder('csi-driver', baseFolder(renderDriver(), 'kube-system'));

@@ -1,0 +1,99 @@
+/** Generates the CRD of MeshPolicy from the schema with which the server parses policies. */
+import { stringify } from 'yaml';
+import { z } from 'zod';
+import { policyGroup } from '../../mesh/policy/resource.ts';
+import { specSchema } from '../../mesh/policy/schema.ts';
+
+type Schema = Record<string, unknown>;
+
+export function policyCrd(): string {
+  const spec = toKubernetes(z.toJSONSchema(specSchema, { io: 'input', target: 'openapi-3.0' }));
+  const description =
+    'Lists who may call the selected pods. A pod accepts the callers of all enforcing policies that select it.';
+  const version = {
+    name: 'v1alpha1',
+    served: true,
+    storage: true,
+    subresources: { status: {} },
+    additionalPrinterColumns: columns,
+    schema: { openAPIV3Schema: { description, ...objectOf({ spec, status }), required: ['spec'] } },
+  };
+  const crd = {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: `meshpolicies.${policyGroup}` },
+    spec: {
+      group: policyGroup,
+      scope: 'Namespaced',
+      names: { kind: 'MeshPolicy', plural: 'meshpolicies' },
+      versions: [version],
+    },
+  };
+  return header + stringify(crd, { lineWidth: 0, aliasDuplicateObjects: false });
+}
+
+const header = '# Generated from mesh/policy/schema.ts by `npm run generate:manifests`.\n';
+
+/** Rewrites a JSON Schema into the subset that an API server accepts. */
+function toKubernetes(given: Schema): Schema {
+  // A default would be written into the stored object.
+  const { default: _, forms, ...schema } = given;
+  for (const key of ['items', 'additionalProperties'])
+    if (typeof schema[key] === 'object') schema[key] = toKubernetes(schema[key] as Schema);
+  if (typeof schema['pattern'] === 'string')
+    schema['pattern'] = schema['pattern'].replaceAll('\\/', '/');
+  if (schema['properties'] === undefined) return schema;
+
+  const { additionalProperties, properties: fields, ...object } = schema;
+  const entries = Object.entries(fields as Record<string, Schema>);
+  const properties = Object.fromEntries(entries.map(([name, one]) => [name, toKubernetes(one)]));
+  if (additionalProperties !== false) return { ...object, properties };
+
+  // An API server drops unknown fields unless the client asks otherwise, and a rule without one of its fields would allow
+  // more than its author meant. So unknown fields are preserved, and `anyOf` refuses them by counting an object's fields.
+  const required = (object['required'] ?? []) as string[];
+  const allowed = (forms as string[][] | undefined) ?? formsOf(Object.keys(properties), required);
+  const anyOf = allowed.map((form) => ({
+    required: form.length > 0 ? form : undefined,
+    maxProperties: form.length,
+  }));
+  return { ...object, 'x-kubernetes-preserve-unknown-fields': true, anyOf, properties };
+}
+
+/** Returns each set of fields that has all required ones. */
+function formsOf(fields: readonly string[], required: readonly string[]): string[][] {
+  let forms = [[...required]];
+  for (const field of fields.filter((one) => !required.includes(one)))
+    forms = [...forms, ...forms.map((form) => [...form, field])];
+  return forms;
+}
+
+const [text, integer] = [{ type: 'string' }, { type: 'integer' }];
+const objectOf = (properties: Schema) => ({ type: 'object', properties });
+const arrayOf = (items: Schema) => ({ type: 'array', items });
+
+const condition = objectOf({
+  type: text,
+  status: text,
+  reason: text,
+  message: text,
+  observedGeneration: integer,
+  lastTransitionTime: { ...text, format: 'date-time' },
+});
+
+const status = objectOf({
+  selectedPods: integer,
+  enforcedPods: integer,
+  workloads: arrayOf(text),
+  warnings: arrayOf(text),
+  conditions: arrayOf({ ...condition, required: ['type', 'status'] }),
+});
+
+const columns = [
+  { name: 'Mode', type: 'string', jsonPath: '.spec.mode' },
+  { name: 'Pods', type: 'integer', jsonPath: '.status.selectedPods' },
+  { name: 'Enforced', type: 'integer', jsonPath: '.status.enforcedPods' },
+  { name: 'Valid', type: 'string', jsonPath: '.status.conditions[1].status' },
+  { name: 'Warning', type: 'string', priority: 1, jsonPath: '.status.warnings[0]' },
+  { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
+];
