@@ -28,7 +28,7 @@ x-server: &server
       condition: service_healthy
       # Only with the profile postgres.
       required: false
-  image: ${SIGIL_SERVER_IMAGE:-sigil-server:0.3.0}
+  image: ${SIGIL_SERVER_IMAGE:-sigil-server:0.4.0}
   build:
     context: .
     target: server
@@ -54,7 +54,7 @@ x-app: &app
 
 x-sidecar: &sidecar
   <<: *defaults
-  image: ${SIGIL_ENVOY_IMAGE:-envoyproxy/envoy:distroless-v1.40.0@sha256:23b72ac1fa94908b2ca7ebf194cc6083cd0d4913210c7d7453e4b2008ca26c84}
+  image: ${SIGIL_ENVOY_IMAGE:-envoyproxy/envoy:distroless-v1.40.2@sha256:09ca6f2140a61ad8df11779a4a30d52b48433d444466328494f9188c9c35eded}
   user: '101:101'
   read_only: true
   command:
@@ -80,7 +80,7 @@ services:
   # Prints the link that signs you in: `docker compose logs console`.
   console:
     <<: *defaults
-    image: ${SIGIL_SERVER_IMAGE:-sigil-server:0.3.0}
+    image: ${SIGIL_SERVER_IMAGE:-sigil-server:0.4.0}
     read_only: true
     init: true
     # On the machine's own loopback it can step aside when its port is taken; a published port would fail the start.
@@ -97,7 +97,7 @@ services:
   # Hands the agent a join token and the trust bundle, and registers compose/entries.json. Ends when that is done.
   register:
     <<: *defaults
-    image: ${SIGIL_SERVER_IMAGE:-sigil-server:0.3.0}
+    image: ${SIGIL_SERVER_IMAGE:-sigil-server:0.4.0}
     restart: 'no'
     entrypoint: ['node', '/compose/register.mjs']
     command: []
@@ -115,7 +115,7 @@ services:
 
   agent:
     <<: *defaults
-    image: ${SIGIL_AGENT_IMAGE:-sigil-agent:0.3.0}
+    image: ${SIGIL_AGENT_IMAGE:-sigil-agent:0.4.0}
     build:
       context: .
       target: agent

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the images of docker-compose.yml with the Docker engine at hand:
 #
-#   build-images.sh [NAME …]     of: sigil (server and agent) release (both, of 0.2) node envoy mariadb postgres prometheus spire
+#   build-images.sh [NAME …]     of: sigil (server and agent) release (both, of 0.2 and of 0.3) node envoy mariadb postgres prometheus spire
 #                                services; without names: sigil node envoy
 #
 # Server and agent come from the Dockerfile. The others have their official names and are made of Debian's and npm's
@@ -13,7 +13,7 @@ export PATH="$PWD/node_modules/.bin:$PATH"
 
 debian=debian:bookworm-slim
 node=node:24-bookworm-slim
-envoy=envoyproxy/envoy:distroless-v1.40.0
+envoy=envoyproxy/envoy:distroless-v1.40.2
 mariadb=sigil-test-mariadb:1
 postgres=postgres:17.7
 prometheus=prom/prometheus:v3.5.0
@@ -22,9 +22,7 @@ version=$(node -p 'require("./package.json").version')
 server=sigil-server:$version
 agent=sigil-agent:$version
 npm_version=11.6.2
-release_commit=eadfc6f32e7fad8a8f0f23007fa63b21e98de835
-release_server=sigil-server:0.2.0
-release_agent=sigil-agent:0.2.0
+declare -A release_commits=([0.2.0]=eadfc6f32e7fad8a8f0f23007fa63b21e98de835 [0.3.0]=129df0ccd9b8e823a0779a6157852c5e4acc7664)
 
 fail() {
   echo "build-images: $*" >&2
@@ -68,15 +66,18 @@ build_sigil() {
   build "$agent" --target agent .
 }
 
-# The last release, by its own Dockerfile, for the upgrade tests.
+# The releases with a mesh, each by its own Dockerfile, for the upgrade tests.
 build_release() {
-  exists "$release_agent" && return
-  git cat-file -e "$release_commit" || fail "this clone lacks release 0.2; run: git fetch --unshallow"
-  docker pull --quiet "$node" >/dev/null 2>&1 || build_node
-  mkdir "$context/release"
-  git archive "$release_commit" | tar -x -C "$context/release"
-  build "$release_server" --target server "$context/release"
-  build "$release_agent" --target agent "$context/release"
+  local release commit target
+  for release in "${!release_commits[@]}"; do
+    commit=${release_commits[$release]}
+    exists "sigil-agent:release-$release" && continue
+    git cat-file -e "$commit" || fail "this clone lacks release $release; run: git fetch --unshallow"
+    docker pull --quiet "$node" >/dev/null 2>&1 || build_node
+    mkdir "$context/$release"
+    git archive "$commit" | tar -x -C "$context/$release"
+    for target in server agent; do build "sigil-$target:release-$release" --target "$target" "$context/$release"; done
+  done
 }
 
 build_envoy() {
@@ -122,8 +123,10 @@ done
 cat <<VARIABLES
 SIGIL_SERVER_IMAGE=$server
 SIGIL_AGENT_IMAGE=$agent
-SIGIL_RELEASE_SERVER_IMAGE=$release_server
-SIGIL_RELEASE_AGENT_IMAGE=$release_agent
+SIGIL_0_2_SERVER_IMAGE=sigil-server:release-0.2.0
+SIGIL_0_2_AGENT_IMAGE=sigil-agent:release-0.2.0
+SIGIL_0_3_SERVER_IMAGE=sigil-server:release-0.3.0
+SIGIL_0_3_AGENT_IMAGE=sigil-agent:release-0.3.0
 SIGIL_NODE_IMAGE=$node
 SIGIL_ENVOY_IMAGE=$envoy
 SIGIL_MARIADB_IMAGE=$mariadb

@@ -26,5 +26,9 @@ export function imagesOfManifests(): Readonly<Record<string, string>> {
     ),
     [`registry.k8s.io/kubectl:${kubectl}`]: 'localhost/kubectl:test',
     [`docker.io/envoyproxy/envoy${envoy}`]: 'localhost/envoy:test',
+    [`docker.io/envoyproxy/envoy${envoyOfReleases}`]: 'localhost/envoy:test',
   };
 }
+
+/** The digest that the charts of 0.2 and 0.3 name. */
+const envoyOfReleases = '@sha256:459f2a6404c340fe6afccd69d85527012d47f3c036765493e6f8f3113fa384de';

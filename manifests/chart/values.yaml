@@ -269,7 +269,7 @@ mesh:
     image:
       registry: docker.io
       repository: envoyproxy/envoy
-      tag: v1.40.0@sha256:459f2a6404c340fe6afccd69d85527012d47f3c036765493e6f8f3113fa384de
+      tag: v1.40.2@sha256:8de97e654644827d62afdbf7e1d3dc9fee01a8690d410dd1c63a30dc6b6cecbb
   cni:
     # Installs a chained CNI plugin, which sets a pod's redirect rules where Pod Security forbids NET_ADMIN. It needs csiDriver.enabled, and
     # /bin/sh on the nodes.

@@ -12,5 +12,5 @@ configMapGenerator:
 images:
   - name: envoy
     newName: docker.io/envoyproxy/envoy
-    newTag: v1.40.0@sha256:459f2a6404c340fe6afccd69d85527012d47f3c036765493e6f8f3113fa384de
+    newTag: v1.40.2@sha256:8de97e654644827d62afdbf7e1d3dc9fee01a8690d410dd1c63a30dc6b6cecbb
   - { name: node, newName: docker.io/library/node, newTag: 24-bookworm-slim }

@@ -25,7 +25,7 @@ interface GenerateOptions {
 }
 
 export const envoyImage =
-  'envoyproxy/envoy:distroless-v1.40.0@sha256:23b72ac1fa94908b2ca7ebf194cc6083cd0d4913210c7d7453e4b2008ca26c84';
+  'envoyproxy/envoy:distroless-v1.40.2@sha256:09ca6f2140a61ad8df11779a4a30d52b48433d444466328494f9188c9c35eded';
 
 /** Writes the Compose file that adds the mesh to a project. Throws INVALID_ARGUMENT before it writes anything. */
 export async function generateCompose(options: GenerateOptions) {

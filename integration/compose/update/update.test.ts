@@ -11,8 +11,8 @@ import { eventually, when } from '../../harness/poll.ts';
 import { projectRoot } from '../../harness/project.ts';
 import {
   addDroppedLibraries,
-  lastRelease,
   previous,
+  releases,
   whyNoPrevious,
 } from '../../spire/previous-release.ts';
 import { ComposeProject, standIns } from '../harness/compose-project.ts';
@@ -76,44 +76,43 @@ suite('an upgrade from 0.1 under Compose', { skip: whyNoPrevious() ?? false }, (
   });
 });
 
-test('an upgrade from 0.2 under Compose keeps the CA and the agent, and new sidecars get identities', async (t) => {
-  const folder = temporaryFolder();
-  execFileSync('sh', ['-c', `git archive ${lastRelease.commit} | tar -x -C "$0"`, folder], {
-    cwd: projectRoot,
-  });
-  const images = standIns();
-  const released = new ComposeProject('sigil-update-0-2', {
-    main: join(folder, 'docker-compose.yml'),
-    env: {
-      SIGIL_SERVER_IMAGE: String(images['SIGIL_RELEASE_SERVER_IMAGE']),
-      SIGIL_AGENT_IMAGE: String(images['SIGIL_RELEASE_AGENT_IMAGE']),
-    },
-  });
-  const current = new ComposeProject('sigil-update-0-2');
-  t.after(async () => assert.deepEqual(await current.down(), []));
-  const run = async (project: ComposeProject) => {
-    await project.up('frontend', 'frontend-sidecar', 'backend', 'backend-sidecar');
-    const url = `http://${await project.addressOf('frontend')}:8080/`;
-    await eventually('a call passes both sidecars', async () =>
-      when((await fetchPage(url)).status === 200),
-    );
-    const server = (words: string) =>
-      project.compose(`exec --no-TTY server sigil-server ${words}`.split(' '));
-    const socket = '-socketPath /run/sigil/api.sock';
-    return {
-      image: await docker([
-        'inspect',
-        '--format',
-        '{{.Config.Image}}',
-        await project.compose(['ps', '--quiet', 'server']),
-      ]),
-      bundle: await server(`bundle show ${socket}`),
-      agents: (await server(`agent list ${socket}`)).match(/spiffe:\S+/g),
+for (const { version, commit } of releases.slice(1))
+  test(`an upgrade from ${version} under Compose keeps the CA and the agent, and new sidecars get identities`, async (t) => {
+    const folder = temporaryFolder();
+    execFileSync('sh', ['-c', `git archive ${commit} | tar -x -C "$0"`, folder], {
+      cwd: projectRoot,
+    });
+    const images = standIns();
+    const imageOf = (program: string) => `sigil-${program}:release-${version}`;
+    const released = new ComposeProject('sigil-update-release', {
+      main: join(folder, 'docker-compose.yml'),
+      env: { SIGIL_SERVER_IMAGE: imageOf('server'), SIGIL_AGENT_IMAGE: imageOf('agent') },
+    });
+    const current = new ComposeProject('sigil-update-release');
+    t.after(async () => assert.deepEqual(await current.down(), []));
+    const run = async (project: ComposeProject) => {
+      await project.up('frontend', 'frontend-sidecar', 'backend', 'backend-sidecar');
+      const url = `http://${await project.addressOf('frontend')}:8080/`;
+      await eventually('a call passes both sidecars', async () =>
+        when((await fetchPage(url)).status === 200),
+      );
+      const server = (words: string) =>
+        project.compose(`exec --no-TTY server sigil-server ${words}`.split(' '));
+      const socket = '-socketPath /run/sigil/api.sock';
+      return {
+        image: await docker([
+          'inspect',
+          '--format',
+          '{{.Config.Image}}',
+          await project.compose(['ps', '--quiet', 'server']),
+        ]),
+        bundle: await server(`bundle show ${socket}`),
+        agents: (await server(`agent list ${socket}`)).match(/spiffe:\S+/g),
+      };
     };
-  };
-  const old = await run(released);
-  const upgraded = await run(current);
-  assert.equal(old.image, images['SIGIL_RELEASE_SERVER_IMAGE']);
-  assert.equal(old.agents?.length, 1);
-  assert.deepEqual(upgraded, { ...old, image: images['SIGIL_SERVER_IMAGE'] });
-});
+    const old = await run(released);
+    const upgraded = await run(current);
+    assert.equal(old.image, imageOf('server'));
+    assert.equal(old.agents?.length, 1);
+    assert.deepEqual(upgraded, { ...old, image: images['SIGIL_SERVER_IMAGE'] });
+  });

@@ -70,7 +70,15 @@ export const spireVersion = 'v1.15.3';
 
 /** The images that `images.sh` can build, besides the two that every node has. */
 export type Image =
-  'apps' | 'sigil' | 'envoy' | 'kubectl' | 'mariadb' | 'postgres' | 'release' | 'spire';
+  | 'apps'
+  | 'sigil'
+  | 'envoy'
+  | 'kubectl'
+  | 'mariadb'
+  | 'postgres'
+  | 'release-0.2'
+  | 'release-0.3'
+  | 'spire';
 
 export interface ClusterOptions {
   /** Imported on every node: Sigil is built from this tree. */

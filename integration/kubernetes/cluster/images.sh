@@ -4,7 +4,7 @@
 #   pause     every pod needs it          sigil     server and agent, by the Dockerfile from this tree
 #   box       busybox and the tool peer   envoy, mariadb, postgres, spire     as scripts/build-images.sh makes them
 #   kubectl   of the cluster's build      apps      unmodified programs of Debian, and conda-forge's Prometheus
-#                                         release   server and agent of 0.2, under the names that its chart uses
+#                                         release-0.2, release-0.3     server and agent, under the names that their chart uses
 #
 #   images.sh KUBERNETES_BIN OUT_FOLDER NAME…
 #
@@ -119,9 +119,13 @@ for name in "$@"; do
       archive sigil "$(tree_key)" from_engine sigil \
         localhost/sigil-server:test=SIGIL_SERVER_IMAGE localhost/sigil-agent:test=SIGIL_AGENT_IMAGE localhost/sigil:test=SIGIL_AGENT_IMAGE
       ;;
-    release)
-      archive release 0.2.0 from_engine release \
-        sigil.invalid/sigil-server:0.1.0=SIGIL_RELEASE_SERVER_IMAGE sigil.invalid/sigil-agent:0.1.0=SIGIL_RELEASE_AGENT_IMAGE
+    release-0.2)
+      archive "$name" '' from_engine release \
+        sigil.invalid/sigil-server:0.1.0=SIGIL_0_2_SERVER_IMAGE sigil.invalid/sigil-agent:0.1.0=SIGIL_0_2_AGENT_IMAGE
+      ;;
+    release-0.3)
+      archive "$name" '' from_engine release \
+        sigil.invalid/sigil-server:0.3.0=SIGIL_0_3_SERVER_IMAGE sigil.invalid/sigil-agent:0.3.0=SIGIL_0_3_AGENT_IMAGE
       ;;
     envoy | mariadb | postgres | spire)
       tag=localhost/${name/spire/spire-server}:test
