@@ -9,7 +9,7 @@ import {
 } from 'testcontainers';
 import { versionAbove } from '../common/cli/version.ts';
 import { generateCompose } from '../mesh/compose/generate.ts';
-import { holderServiceOf } from '../mesh/compose/override.ts';
+import { networkServiceOf } from '../mesh/compose/override.ts';
 import { defaultImages, type SigilImages } from './containers.ts';
 import { provideImages } from './images.ts';
 
@@ -65,8 +65,8 @@ export async function startComposeMesh(options: ComposeMeshOptions): Promise<Com
   return {
     container,
     address(service, port) {
-      const holder = container(holderServiceOf(service));
-      return `${holder.getHost()}:${holder.getMappedPort(port)}`;
+      const network = container(networkServiceOf(service));
+      return `${network.getHost()}:${network.getMappedPort(port)}`;
     },
     async server(...args) {
       const { exitCode, stdout, output } = await container('sigil-server').exec([

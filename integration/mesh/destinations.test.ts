@@ -45,7 +45,7 @@ before(async () => {
     podRowOf(orders.address6, 'orders'),
     podRowOf(permissivePod.address, 'lenient'),
   ]);
-  await lab.startAgent(clock);
+  await lab.startAgent({ meshClock: clock });
   webSidecar = await lab.inject(web, 'web', 'permissive');
   const others = [
     await lab.inject(orders, 'orders', 'strict', {
@@ -194,7 +194,7 @@ test('without the agent, known destinations stay mTLS, and a permissive sidecar 
   const baseline = await reloads();
   await lab.stopAgent();
   for (const { service } of [orders, ledger])
-    assert.equal(await connect(web, service, 7000)('sent ahead'), 'sent ahead');
+    assert.equal(await connect(web, service, 7000)('prefetched'), 'prefetched');
   assert.equal(await connect(web, outside.service, 7100)(), web.address);
   await eventually('the pod networks expire', async () => when((await reloads()) > baseline), {
     everyMs: 500,
@@ -204,7 +204,7 @@ test('without the agent, known destinations stay mTLS, and a permissive sidecar 
   const before = await plaintext();
   assert.equal(await connect(web, permissivePod.address, 7100)(), web.address);
   assert.equal(await plaintext(), before + 1);
-  await lab.startAgent(clock);
+  await lab.startAgent({ meshClock: clock });
   await eventually('the pod is called with mTLS', async () => {
     await connect(web, permissivePod.address, 7100)();
     return lab.seen.find(({ port, outcome }) => port === 7100 && outcome === 'mtls');

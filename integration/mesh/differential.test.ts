@@ -19,7 +19,7 @@ const scripts = randomScripts(Number(process.env['SIGIL_SEED'] ?? 1), 20_000);
 const closedPorts = (['service', 'service6', 'address', 'address6'] as const).map(
   (via): Script => ({ via, port: 19_999, client: [['send', 100], ['drain']], server: [] }),
 );
-/** A policy selects `restricted`. The other two take mTLS on the direct chain. */
+/** A policy selects `restricted`. */
 const servers = ['permissive', 'strict', 'restricted'] as const;
 const pods = {} as Record<'plaintext' | 'meshed' | 'outside' | (typeof servers)[number], LabPod>;
 const sidecars: Record<string, LabSidecar> = {};

@@ -20,6 +20,7 @@ import { anIdentity, aView } from '../../testkit/envoy/envoy-views.ts';
 import { idOf, injected } from '../../testkit/mesh/mesh.ts';
 import { createTestCa } from '../../testkit/pki/test-ca.ts';
 import { eventually, PermanentFailure, when } from '../harness/poll.ts';
+import { previousPrograms } from '../spire/previous-release.ts';
 import { attachPod, setUpNode, type LabPod } from './lab-network.ts';
 
 const pathOf = (relative: string) => new URL(relative, import.meta.url).pathname;
@@ -32,7 +33,25 @@ const legacyContainers = JSON.parse(
   readFileSync(pathOf('release-0.2/init-containers.json'), 'utf8'),
 ) as Record<string, Container[]>;
 
+/** Returns today's export, or with `release` the one of the same name from that release's module at `path`. */
+async function exportOf<T extends { name: string }>(current: T, path: string, release?: '0.3') {
+  if (release === undefined) return current;
+  const commit = '129df0ccd9b8e823a0779a6157852c5e4acc7664';
+  const [, main = ''] = previousPrograms({ version: '0.3.0', commit, schemaVersion: 8 }).agent;
+  const module = (await import(join(main, '../..', path))) as Record<string, T>;
+  return module[current.name] ?? assert.fail(current.name);
+}
+
+interface AgentOptions {
+  /** Times the lifetimes of served resources. */
+  readonly meshClock?: Clock;
+  /** Serves the sidecars with the code of that release. */
+  readonly release?: '0.3';
+}
+
 interface SidecarOptions {
+  /** Injects the sidecar of that release. */
+  readonly release?: '0.3';
   readonly namespace?: string;
   readonly annotations?: Labels;
   readonly labels?: Labels;
@@ -73,6 +92,8 @@ export class Lab {
   readonly #ca = createTestCa({ trustDomain: 'example.test' });
   readonly #callers = new Map<number, SidecarPod & { source: FakeIdentitySource }>();
   readonly #children: ChildProcess[] = [];
+  /** The warnings of deprecated fields that a current sidecar printed. */
+  readonly #deprecations = new Set<string>();
   #server: RpcServer | undefined;
   #pods = 1;
 
@@ -82,18 +103,24 @@ export class Lab {
     copyFileSync(envoyBinary(), join(this.#folder, 'envoy'));
   }
 
-  /** `meshClock` times the lifetimes of served resources. */
-  async startAgent(meshClock: Clock = clock): Promise<void> {
+  async startAgent({ meshClock = clock, release }: AgentOptions = {}): Promise<void> {
+    const createSds = await exportOf(sdsFixture, 'testkit/envoy/envoy-service.ts', release);
+    const createXds = await exportOf(createSidecarServices, 'mesh/xds/service.ts', release);
+    const createServer = await exportOf(
+      createRpcServer,
+      'common/rpc/server/rpc-server.ts',
+      release,
+    );
     const { log, table } = this;
     const callerOf = (peer: Peer) =>
       this.#callers.get((peer as LocalPeer).pid) ?? assert.fail('no sidecar');
-    const sds = sdsFixture(
+    const sds = createSds(
       undefined,
       {},
       { clock, sourceFor: (peer) => Promise.resolve(callerOf(peer).source) },
     );
     const connections = { add: (total: ConnectionTotal) => void this.seen.push(total) };
-    const own = createSidecarServices({
+    const own = createXds({
       podOf: ({ peer }) => Promise.resolve(callerOf(peer)),
       trustDomain: 'example.test',
       table,
@@ -102,7 +129,7 @@ export class Lab {
       clock: meshClock,
       log,
     });
-    this.#server = createRpcServer({ methods: [...sds.served, ...own], log, clock });
+    this.#server = createServer({ methods: [...sds.served, ...own], log, clock });
     await this.#server.listenUnix({
       path: join(this.#folder, 'agent.sock'),
       mode: 0o777,
@@ -148,10 +175,11 @@ export class Lab {
         containers: [{ name: 'app', ...options.container }, ...(options.moreContainers ?? [])],
       },
     };
+    const inject = await exportOf(injected, 'testkit/mesh/mesh.ts', options.release);
     const containers =
       account === 'legacy'
         ? legacyContainers[mode]
-        : injected(given, mode, { name: namespace, place: { isSelectedByPolicy } }).spec
+        : inject(given, mode, { name: namespace, place: { isSelectedByPolicy } }).spec
             ?.initContainers;
     const [redirect = [], proxy = []] = containers?.map(({ args }) => args as string[]) ?? [];
     const variables =
@@ -196,7 +224,11 @@ export class Lab {
       },
     });
     let output = '';
-    envoy.stderr.on('data', (part: Buffer) => (output += part.toString()));
+    envoy.stderr.on('data', (part: Buffer) => {
+      output += part.toString();
+      for (const line of part.toString().match(/[^\]]*deprecat.*/gi) ?? [])
+        this.#deprecations.add(line);
+    });
     const get = (rest: string) =>
       fetch(`http://${pod.address}:${rest}`, { signal: AbortSignal.timeout(10_000) });
     return {
@@ -233,10 +265,12 @@ export class Lab {
     );
   }
 
+  /** Stops everything. Fails if Envoy has warned of a deprecated field, which a later release of Envoy will refuse. */
   async stop(): Promise<void> {
     for (const child of this.#children) child.kill('SIGKILL');
     await this.stopAgent();
     rmSync(this.#folder, { recursive: true });
+    assert.deepEqual([...this.#deprecations], []);
   }
 
   #spawn(program: string, ...args: readonly string[]) {

@@ -44,6 +44,13 @@ export function object(kind: string, key: string, spec?: object, more: object = 
   return { apiVersion, kind, metadata: { name, namespace, ...more }, spec };
 }
 
+/** Returns a policy that lets only these callers reach the pods whose label `app` is its name. */
+export function enforcingPolicy(key: string, ...from: readonly object[]) {
+  const podSelector = { matchLabels: { app: key.slice(key.indexOf('/') + 1) } };
+  const policy = object('MeshPolicy', key, { podSelector, mode: 'Enforce', rules: [{ from }] });
+  return { ...policy, apiVersion: 'sigil.dev/v1alpha1' };
+}
+
 export function namespace(name: string, level: string, mode?: string) {
   const labels = { 'pod-security.kubernetes.io/enforce': level, 'sigil/mesh': mode };
   return [

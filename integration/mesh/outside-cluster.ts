@@ -10,7 +10,7 @@ import { sigilPrograms } from '../harness/programs.ts';
 import { RunningServer } from '../harness/server.ts';
 import { Workspace } from '../harness/workspace.ts';
 import type { Deployment } from '../kubernetes/deployment.ts';
-import { box, namespace, object, workload } from './objects.ts';
+import { box, enforcingPolicy, namespace, object, workload } from './objects.ts';
 import { replaceCa } from './replace-ca.ts';
 import { machineWorkload, VirtualMachine } from './virtual-machine.ts';
 
@@ -52,14 +52,7 @@ export function testOutsideCallers(deployment: () => Deployment): void {
       await sh(`kubectl -n ${at} get service ${service} -o jsonpath={.spec.ports[0].nodePort}`),
     );
   const allow = (app: string, ...from: readonly object[]) =>
-    deployment().cluster.apply({
-      ...object('MeshPolicy', `edge/${app}`, {
-        podSelector: { matchLabels: { app } },
-        mode: 'Enforce',
-        rules: [{ from }],
-      }),
-      apiVersion: 'sigil.dev/v1alpha1',
-    });
+    deployment().cluster.apply(enforcingPolicy(`edge/${app}`, ...from));
 
   async function upgrade(machine: object): Promise<void> {
     const values = {

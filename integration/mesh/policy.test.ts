@@ -6,7 +6,7 @@ import { markedKey, policyKey, Table } from '../../mesh/destinations/table.ts';
 import type { ResolvedRule } from '../../mesh/policy/decision.ts';
 import { idOf, podRowOf } from '../../testkit/mesh/mesh.ts';
 import { eventually, when } from '../harness/poll.ts';
-import { connect, type LabPod } from './lab-network.ts';
+import { connect, shell, type LabPod } from './lab-network.ts';
 import { Lab, type LabSidecar } from './lab.ts';
 
 const lab = new Lab();
@@ -136,54 +136,54 @@ test('a label change that leaves a policy opens the pod, and one that rejoins it
   assert.deepEqual([await answers(web), await answers(webhook)], [true, false]);
 });
 
-const throughGrants = () => ordersSidecar.metric('cluster_upstream_cx_total', '"grants"');
-
-/** Takes the pod out of its policy, and returns a connection on the direct chain. */
-async function openDirect(from: LabPod) {
+/** Takes the pod out of its policy, and returns a connection on the grant that all mTLS callers share. */
+async function openUnrestricted(from: LabPod) {
   await applyAndWait(() => ordersSidecar.setLabels({ app: 'other' }));
-  return eventually('a call bypasses the grants listener', async () => {
-    const baseline = await throughGrants();
-    lab.seen.length = 0;
-    const connection = await open(from);
-    assert.equal(await throughGrants(), baseline);
-    return connection;
-  });
+  lab.seen.length = 0;
+  return open(from);
 }
 
-test('the direct chain keeps its connections through a restart of the agent and a policy that allows them', async () => {
-  const early = await openDirect(webhook);
+const joinPolicy = (...rules: ResolvedRule[]) =>
+  applyAndWait(() => {
+    lab.table.change([policyRow(...rules)]);
+    ordersSidecar.setLabels({ app: 'orders' });
+  });
+
+test('a connection from before any policy outlasts a restart of the agent and a policy that allows it', async () => {
+  const early = await openUnrestricted(webhook);
   await lab.stopAgent();
   assert.deepEqual([await answers(webhook), await early('agent down')], [true, 'agent down']);
   await lab.startAgent();
-  await applyAndWait(() => {
-    lab.table.change([policyRow(allow('webhook'), allow('plaintext'))]);
-    ordersSidecar.setLabels({ app: 'orders' });
-  });
-  const baseline = await throughGrants();
-  await eventually('new calls pass the grants listener', async () =>
-    when((await answers(webhook)) && (await throughGrants()) > baseline),
-  );
-  await drained();
+  await joinPolicy(allow('webhook'), allow('plaintext'));
   assert.deepEqual([await early('allowed'), await answers(web)], ['allowed', false]);
 });
 
-test('a policy that denies a caller on the direct chain closes that chain, and no other connection', async () => {
-  const early = await openDirect(webhook);
+test('a policy that denies a connection from before any policy closes no later connection', async () => {
+  const early = await openUnrestricted(webhook);
   const plaintext = await open(unmeshed);
-  await applyAndWait(() => {
-    lab.table.change([policyRow(allow('web'), allow('webhook'), allow('plaintext'))]);
-    ordersSidecar.setLabels({ app: 'orders' });
-  });
-  const baseline = await throughGrants();
+  await joinPolicy(allow('web'), allow('webhook'), allow('plaintext'));
   const late = await open(web);
-  assert.equal(await throughGrants(), baseline + 1);
   assert.equal(await early('allowed'), 'allowed');
 
   await enforce(allow('web'), allow('plaintext'));
   assert.equal(await early(), undefined);
   assert.deepEqual([await late('after'), await plaintext('after')], ['after', 'after']);
   assert.deepEqual([await answers(web), await answers(webhook)], [true, false]);
-  await enforce(allow('web', 7000));
+});
+
+test('a denied caller that delays its handshake past the first policy never reaches the application', async () => {
+  await openUnrestricted(web);
+  shell(
+    `nft 'table inet stall { chain c { type filter hook forward priority 0; ip saddr ${webhook.address} tcp flags & psh != 0 drop; }; }'`,
+  );
+  const stalled = connect(webhook, orders.address, 3306);
+  await eventually('the sidecar waits for the hello', async () =>
+    when((await ordersSidecar.metric('listener_downstream_pre_cx_active', '15006')) === 1),
+  );
+  await joinPolicy(allow('web', 7000));
+  shell('nft delete table inet stall');
+  assert.equal(await stalled(), undefined, 'the caller gets no greeting');
+  await lab.logged({ outcome: 'denied', peer_id: idOf('webhook'), port: 3306 });
 });
 
 test('without the agent a new permissive pod serves, unless a policy selected it at admission', async () => {

@@ -5,6 +5,7 @@ import { buffer } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { markedKey, Table, type Row } from '../../mesh/destinations/table.ts';
 import { idOf, rowOf } from '../../testkit/mesh/mesh.ts';
+import { createTestCa } from '../../testkit/pki/test-ca.ts';
 import { eventually, when } from '../harness/poll.ts';
 import { connect, shell, type LabPod } from './lab-network.ts';
 import { Lab, type LabSidecar } from './lab.ts';
@@ -188,11 +189,10 @@ test("a called sidecar's TLS counters equal those of release 0.2, whichever chai
       const page = await (await fetch(`http://${pod.address}:15021/metrics`)).text();
       return page.match(/^(# TYPE )?envoy_listener_ssl_(?!certificate).*/gm)?.toSorted();
     };
-    // Without a policy, the first call takes the direct chain, and one to an HTTP port does not.
     assert.equal(await connect(web, pod.service, 7000)('hello'), 'hello');
     const afterOne = await read();
     assert.match(String(await connect(web, pod.service, 8080)('GET / HTTP/1.0\r\n\r')), / 200 OK/);
-    assert.equal(await sidecar.metric('ssl_handshake'), name === 'legacy' ? 0 : 1);
+    assert.equal(await sidecar.metric('ssl_handshake'), 0);
     counters.push([afterOne, await read()]);
   }
   assert.deepEqual(counters[1], counters[0]);
@@ -464,4 +464,21 @@ test('an agent restart closes no connection, and removes destinations that were 
     lab.log.lines.filter((line) => line.includes('refused its configuration')),
     [],
   );
+});
+
+test('a sidecar uses a new X509-SVID and bundle, and keeps its connections', async () => {
+  const [client, server] = [await lab.addPod(), await lab.addPod('application')];
+  await changeTable([rowOf(server.service, 7000, ['rotated'])]);
+  const caller = await lab.inject(client, 'rotated-client', 'strict');
+  const called = await lab.inject(server, 'rotated', 'strict');
+  await Promise.all([caller.started(), called.started()]);
+  const call = () => connect(client, server.service, 7000);
+  const early = call();
+  assert.equal(await early('hello'), 'hello');
+  const next = await createTestCa({ trustDomain: 'example.test' });
+  await called.useCa(next);
+  await eventually('a caller of the old CA fails', async () => when((await call()('a')) !== 'a'));
+  await caller.useCa(next);
+  await eventually('a caller of the new CA passes', async () => when((await call()('b')) === 'b'));
+  assert.equal(await early('after'), 'after');
 });

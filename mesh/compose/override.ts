@@ -1,6 +1,6 @@
 // Builds the Compose file that puts an unchanged project into the mesh. Each container of a service becomes three that share one
-// network namespace, as in a pod: a holder, which takes over the service's networks, names and ports and sets the redirect rules; the
-// sidecar; and the service itself. The service starts only after the holder is healthy, and the holder is never restarted by Docker,
+// network namespace, as in a pod: a network container, which takes over the service's networks, names and ports and sets the redirect rules; the
+// sidecar; and the service itself. The service starts only after the network container is healthy, and the network container is never restarted by Docker,
 // so the service never runs in a namespace without rules.
 import { Scalar, stringify } from 'yaml';
 import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
@@ -38,7 +38,7 @@ export interface Override {
 
 export const overrideHeader = '# Written by "sigil-agent compose generate".';
 
-export function holderServiceOf(copy: string): string {
+export function networkServiceOf(copy: string): string {
   return `${copy}-sigil-network`;
 }
 
@@ -74,7 +74,7 @@ export function createOverride(project: ComposeProject, options: OverrideOptions
           services.set(name, { ...joined, ...resets(service) });
           report.push({ name, spiffeId: pod.spiffeId, plaintextPorts: pod.plaintextPorts });
         } else add(copy, { ...copyOf(project.templates[name] ?? {}), ...joined });
-        add(holderServiceOf(copy), pod.holder);
+        add(networkServiceOf(copy), pod.network);
         add(sidecarServiceOf(copy), pod.sidecar);
       }
     } catch (cause) {
@@ -93,7 +93,7 @@ export function createOverride(project: ComposeProject, options: OverrideOptions
   };
 }
 
-/** Replicas cannot share a holder, so each after the first becomes a service of its own. */
+/** Replicas cannot share a network container, so each after the first becomes a service of its own. */
 function copiesOf(name: string, service: ComposeService): string[] {
   const length = Math.max(1, replicasOf(service));
   return Array.from({ length }, (_, index) =>
@@ -113,7 +113,7 @@ function podOf(replica: Replica, project: ComposeProject, options: OverrideOptio
     workloadName: metadata.name,
     spiffeId: `spiffe://${trustDomain}/ns/${metadata.namespace}/sa/${spec.serviceAccount}`,
     plaintextPorts: redirect.plaintextPorts,
-    holder: {
+    network: {
       image: images.agent,
       ...common,
       ...Object.fromEntries(
@@ -139,7 +139,7 @@ function podOf(replica: Replica, project: ComposeProject, options: OverrideOptio
       ...common,
       restart: 'on-failure',
       user: `${sidecar.uid}:${sidecar.uid}`,
-      network_mode: `service:${holderServiceOf(copy)}`,
+      network_mode: `service:${networkServiceOf(copy)}`,
       volumes: [`${agentSocketMount}:ro`],
       entrypoint: ['envoy'],
       command: envoyArguments.map((argument) => argument.replaceAll('$', () => '$$')),
@@ -147,7 +147,7 @@ function podOf(replica: Replica, project: ComposeProject, options: OverrideOptio
   };
 }
 
-/** Gives the holder every name by which other containers would find the service. */
+/** Gives the network container every name by which other containers would find the service. */
 function networksOf(replica: Replica, project: ComposeProject) {
   const [{ name, copy, service }, { services }] = [replica, project];
   const number = copiesOf(name, service).indexOf(copy) + 1;
@@ -167,7 +167,7 @@ function networksOf(replica: Replica, project: ComposeProject) {
   );
 }
 
-/** Returns the settings that put a service into its holder's namespace. A dependency on a service covers all its replicas. */
+/** Returns the settings that put a service into its network container's namespace. A dependency on a service covers all its replicas. */
 function joinSettings(copy: string, service: ComposeService, { services }: ComposeProject) {
   const dependencies = Object.entries(service.depends_on).flatMap(([name, condition]) => {
     const other = services[name];
@@ -175,10 +175,10 @@ function joinSettings(copy: string, service: ComposeService, { services }: Compo
     return copies.map((one) => [one, condition] as const);
   });
   return {
-    network_mode: `service:${holderServiceOf(copy)}`,
+    network_mode: `service:${networkServiceOf(copy)}`,
     depends_on: {
       ...Object.fromEntries(dependencies),
-      [holderServiceOf(copy)]: { condition: 'service_healthy', restart: true },
+      [networkServiceOf(copy)]: { condition: 'service_healthy', restart: true },
       [sidecarServiceOf(copy)]: { condition: 'service_started' },
     },
     ...(replicasOf(service) > 1 && service.scale !== undefined && { scale: 1 }),

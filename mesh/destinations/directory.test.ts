@@ -4,7 +4,7 @@ import { hostAndPort } from '../../common/text/host-port.ts';
 import { idOf, podRowOf, rowOf } from '../../testkit/mesh/mesh.ts';
 import { seededRandom } from '../../testkit/random.ts';
 import { addressPrefix, coveringPrefixes } from './address-prefixes.ts';
-import { Directory, maxAhead } from './directory.ts';
+import { Directory, maxPrefetched } from './directory.ts';
 import { podKey, scopeKey, Table } from './table.ts';
 
 function directoryOf(...rows: Parameters<Table['change']>) {
@@ -39,19 +39,22 @@ test('coveringPrefixes covers every address with few prefixes, and no address of
   }
 });
 
-test("Directory.planFor sends all Services ahead in a small cluster, and only the sidecar's namespace in a large one", () => {
-  const foreign = Array.from({ length: maxAhead }, (_, at) =>
+test("Directory.planFor prefetches all Services in a small cluster, and only the sidecar's namespace in a large one", () => {
+  const foreign = Array.from({ length: maxPrefetched }, (_, at) =>
     rowOf(`10.96.1.${at}`, 80, ['pay'], 'bank'),
   );
   const { table, directory } = directoryOf(foreign);
   assert.deepEqual(
-    [directory.planFor('shop').ahead.length, directory.planFor('shop').onDemand],
-    [maxAhead, []],
+    [directory.planFor('shop').prefetched.length, directory.planFor('shop').onDemand],
+    [maxPrefetched, []],
   );
   table.change([rowOf('fd00::1', 80, ['orders'])]);
-  assert.deepEqual(directory.planFor('shop'), { ahead: ['[fd00::1]:80'], onDemand: ['10.96.1.'] });
+  assert.deepEqual(directory.planFor('shop'), {
+    prefetched: ['[fd00::1]:80'],
+    onDemand: ['10.96.1.'],
+  });
   table.change([{ key: scopeKey('shop'), scope: { namespaces: ['shop'] } }]);
-  assert.deepEqual(directory.planFor('shop'), { ahead: ['[fd00::1]:80'], onDemand: [] });
+  assert.deepEqual(directory.planFor('shop'), { prefetched: ['[fd00::1]:80'], onDemand: [] });
 });
 
 test("Directory.findPeers uses mTLS for a pod address in the caller's scope, except on its plaintext ports", () => {

@@ -6,15 +6,15 @@ import { destinationKey, podKey, policyKey, type Destination, type Table } from 
 /** How the sidecars of one namespace learn about Services. */
 interface ServicePlan {
   /** `ADDRESS:PORT` of the destinations that are sent before their first call, and so can be called while the agent is down. */
-  readonly ahead: readonly string[];
+  readonly prefetched: readonly string[];
   /** The prefixes of all other destinations, which a sidecar fetches at its first call. */
   readonly onDemand: readonly string[];
 }
 
-/** Each destination that is sent ahead costs a sidecar about 45 KiB. */
-export const maxAhead = 200;
-/** In a larger cluster, only this many of the sidecar's own namespace are sent ahead. */
-const maxAheadOfNamespace = 100;
+/** Each destination that is prefetched costs a sidecar about 45 KiB. */
+export const maxPrefetched = 200;
+/** In a larger cluster, only this many of the sidecar's own namespace are prefetched. */
+const maxPrefetchedOfNamespace = 100;
 
 /** Indexes the mesh destination table for a node's sidecars. A pod change takes constant time, unless a headless Service selects the pod. */
 export class Directory {
@@ -52,17 +52,17 @@ export class Directory {
     const all = [
       ...this.#destinations.values().filter((one) => this.#table.isInScope(namespace, one)),
     ];
-    const ahead = new Set(
-      all.length <= maxAhead
+    const prefetched = new Set(
+      all.length <= maxPrefetched
         ? all
-        : all.filter((one) => one.namespace === namespace).slice(0, maxAheadOfNamespace),
+        : all.filter((one) => one.namespace === namespace).slice(0, maxPrefetchedOfNamespace),
     );
     return {
-      ahead: [...ahead].map(({ address, port }) => hostAndPort(address, port)).sort(),
+      prefetched: [...prefetched].map(({ address, port }) => hostAndPort(address, port)).sort(),
       onDemand: coveringPrefixes(
         // The pods of headless Services are in the pod networks.
         all
-          .filter((one) => !ahead.has(one) && !this.#table.get(podKey(one.address)))
+          .filter((one) => !prefetched.has(one) && !this.#table.get(podKey(one.address)))
           .map(({ address }) => addressPrefix(address)),
       ),
     };

@@ -1,29 +1,20 @@
+/** Builds the internal listener that enforces a pod's policies. It is the only way from a caller to the application. */
 import type { EnvoyMessage } from '../../envoy/messages.ts';
+import { prefixOf } from '../policy/grants.ts';
+import { callTags, stateKeys } from './call-state.ts';
 import { matchInput, useChain } from './chain-matcher.ts';
 import {
   accessLog,
   bufferBytes,
-  extension,
+  logIfFlagged,
+  originalDestination,
   readState,
   setState,
   tcpProxy,
   useCluster,
   whileOpen,
 } from './parts.ts';
-import { prefixOf } from '../policy/grants.ts';
 import { sidecar } from './sidecar.ts';
-
-/** The filter state that the inbound listener hands over with each connection. */
-export const handover = {
-  /** `CALLER PORT;`, see `mesh/policy/grants.ts`. */
-  call: 'sigil.call',
-  ownId: 'sigil.own_id',
-  cluster: 'sigil.cluster',
-};
-
-export const callTag = { tag: 'call', value: readState(handover.call) };
-/** The tags that identify a call in an access log that has no certificates. */
-export const callTags = [callTag, { tag: 'own_id', value: readState(handover.ownId) }];
 
 /**
  * Returns an internal listener with a filter chain for each grant. A connection that matches no active grant is closed
@@ -37,33 +28,31 @@ export function grantsListener(
   active: readonly string[],
   retired: readonly string[] = [],
 ): EnvoyMessage {
-  // Envoy refuses an empty map.
+  // Envoy refuses an empty map, so it always has the prefix `nobody`. No call starts with that, and its chain has no filters.
   const actions = ['nobody', ...active].map((grant) => [prefixOf(grant), useChain(grant)] as const);
+  const chains = [...active, ...retired].map((grant) => ({ name: grant, filters: toApplication }));
   return {
     name,
     stat_prefix: name,
     internal_listener: {},
     per_connection_buffer_limit_bytes: bufferBytes,
-    listener_filters: [extension('filters.listener.original_dst', 'OriginalDst')],
+    listener_filters: [originalDestination],
     filter_chain_matcher: {
       matcher_tree: {
-        input: matchInput('FilterStateInput', { key: handover.call }),
+        input: matchInput('FilterStateInput', { key: stateKeys.call }),
         prefix_match_map: { map: Object.fromEntries(actions) },
       },
     },
-    filter_chains: [
-      { name: 'nobody' },
-      ...[...active, ...retired].map((grant) => ({ name: grant, filters })),
-    ],
-    access_log: [
-      accessLog(sidecar.logs.failed, { response_flag_filter: { flags: ['NR', 'UF'] } }, tags),
-    ],
+    filter_chains: [{ name: 'nobody' }, ...chains],
+    // A call without a grant has no route.
+    access_log: [accessLog(sidecar.logs.failed, logIfFlagged('noRoute', 'connectFailed'), tags)],
   };
 }
 
 const tags = { custom_tags: [...callTags, { tag: 'grant', value: '%FILTER_CHAIN_NAME%' }] };
-const filters = [
-  setState([useCluster(readState(handover.cluster))]),
+
+const toApplication = [
+  setState([useCluster(readState(stateKeys.cluster))]),
   tcpProxy(sidecar.clusters.application, 'application', {
     access_log: [accessLog(sidecar.logs.inbound, whileOpen.filter, tags)],
     ...whileOpen.options,

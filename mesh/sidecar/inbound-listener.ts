@@ -1,42 +1,33 @@
+/** Builds the listener to which the rules redirect the pod's inbound connections. */
 import { socketAddress, type EnvoyMessage } from '../../envoy/messages.ts';
-import { handover } from './grants-listener.ts';
-import { httpState } from './http-filters.ts';
-import { inboundChains, isDirectKey, type InboundOptions } from './inbound-chains.ts';
+import { stateKeys } from './call-state.ts';
+import { inboundChains, type InboundOptions } from './inbound-chains.ts';
 import {
   accessLog,
   bufferBytes,
   extension,
   logIf,
-  networkKeepalive,
+  logIfFlagged,
+  originalDestination,
   servedFilter,
   stateValue,
   useCluster,
 } from './parts.ts';
 import { sidecar, type PortRange } from './sidecar.ts';
+import { networkKeepalive } from './socket-options.ts';
 
+/** Waits for a client's first bytes, and reads the ALPN names if they are a TLS hello. */
 export const tlsInspector = extension('filters.listener.tls_inspector', 'TlsInspector');
-export const originalDestination = extension('filters.listener.original_dst', 'OriginalDst');
 
-/** Returns the listener that accepts the pod's inbound connections and terminates mTLS. */
 export function inboundListener(options: InboundOptions): EnvoyMessage {
   const { inbound, inboundAsClient, unmarked, unmarkedAsClient } = sidecar.ports;
   const acceptsPlaintext = options.plaintextPorts.length > 0;
   const unmarkedPorts = acceptsPlaintext ? [unmarked, unmarkedAsClient] : [];
   const ports = [inbound, inboundAsClient, ...unmarkedPorts];
+  const hosts = options.hasIpv6 ? ['0.0.0.0', '::'] : ['0.0.0.0'];
   const [address, ...more] = ports.flatMap((port) =>
-    ['0.0.0.0', ...(options.hasIpv6 ? ['::'] : [])].map((host) => socketAddress(host, port)),
+    hosts.map((host) => socketAddress(host, port)),
   );
-  const enforcement = servedFilter(
-    sidecar.filters.enforcement,
-    options.fetchTimeout,
-    enforcementFilter(options.waitsForPolicy ? 'grants' : 'unrestricted'),
-  );
-  const inspection = {
-    ...servedFilter(sidecar.filters.inspection, options.fetchTimeout, tlsInspector, [
-      originalDestination,
-    ]),
-    ...disabledOn(options.serverFirstPorts),
-  };
   return {
     name: 'inbound',
     address,
@@ -44,51 +35,67 @@ export function inboundListener(options: InboundOptions): EnvoyMessage {
     freebind: options.hasIpv6,
     per_connection_buffer_limit_bytes: bufferBytes,
     tcp_keepalive: networkKeepalive,
-    // The first inspector sees the sidecar's own port, the last one the application's. A timeout skips all later filters.
-    listener_filters: [
-      enforcement,
-      { ...tlsInspector, ...disabledOn(unmarkedPorts.map((port) => [port, port])) },
-      originalDestination,
-      ...(acceptsPlaintext ? [inspection] : []),
-    ],
+    listener_filters: listenerFilters(options, unmarkedPorts),
     // An inspected client that sends nothing, because the server speaks first, counts as plaintext after this time.
     listener_filters_timeout: acceptsPlaintext ? '5s' : '15s',
     continue_on_listener_filters_timeout: true,
     ...inboundChains(options, ports),
-    fcds_config: { config_source: { ads: {}, initial_fetch_timeout: options.fetchTimeout } },
     access_log: [accessLog(sidecar.logs.failed, failures)],
   };
 }
 
-/**
- * Returns the listener filter that sends new connections to the served grants or to the static ones that admit everyone.
- * `direct` is like `grants`, except that mTLS takes the direct chain.
- */
-export function enforcementFilter(path: 'grants' | 'unrestricted' | 'direct'): EnvoyMessage {
-  const values = {
-    grants: [],
-    unrestricted: [useCluster(sidecar.unrestricted), stateValue(httpState.isUnrestricted, 'true')],
-    direct: [stateValue(isDirectKey, 'true')],
-  };
-  return extension('filters.listener.set_filter_state', 'Config', { on_accept: values[path] });
+/** Returns the listener filter that sends new connections to the served grants, or to the static ones that admit everyone. */
+export function enforcementFilter(listener: 'grants' | 'unrestricted'): EnvoyMessage {
+  const admitEveryone = [
+    useCluster(sidecar.unrestricted),
+    stateValue(stateKeys.isUnrestricted, 'true'),
+  ];
+  return extension('filters.listener.set_filter_state', 'Config', {
+    on_accept: listener === 'unrestricted' ? admitEveryone : [],
+  });
 }
 
-function disabledOn(ports: readonly PortRange[]): EnvoyMessage {
+/** Selects the connections that reach no chain, or whose mTLS handshake fails. */
+export const failures = {
+  or_filter: { filters: [logIfFlagged('noRoute'), logIf(hasFailedHandshake())] },
+};
+
+/** Returns the filters that run before a chain is chosen, in their order. A timeout skips all later ones. */
+function listenerFilters(options: InboundOptions, unmarkedPorts: readonly number[]) {
+  const { fetchTimeout, waitsForPolicy, serverFirstPorts } = options;
+  const { enforcement, inspection } = sidecar.filters;
+  const beforeGrants = enforcementFilter(waitsForPolicy ? 'grants' : 'unrestricted');
+  const filters = [servedFilter(enforcement, fetchTimeout, beforeGrants)];
+
+  // The rules send a connection to an unmarked port if no sidecar marked it as mTLS. It must not wait for a hello,
+  // because its server may speak first. This filter still sees the sidecar's own port.
+  const skipped = unmarkedPorts.map((port): PortRange => [port, port]);
+  filters.push(disabledOn(skipped, tlsInspector), originalDestination);
+
+  // Sidecars of 0.2 do not mark their mTLS. While one runs, the agent serves a second inspector here, and otherwise a
+  // filter without effect. This filter sees the application's port.
+  if (unmarkedPorts.length > 0) {
+    const inspector = servedFilter(inspection, fetchTimeout, tlsInspector, [originalDestination]);
+    filters.push(disabledOn(serverFirstPorts, inspector));
+  }
+  return filters;
+}
+
+function disabledOn(ports: readonly PortRange[], filter: EnvoyMessage): EnvoyMessage {
   const rules = ports.map(([start, last]) => ({
     destination_port_range: { start, end: last + 1 },
   }));
-  return { filter_disabled: rules.length > 1 ? { or_match: { rules } } : rules[0] };
+  return { ...filter, filter_disabled: rules.length > 1 ? { or_match: { rules } } : rules[0] };
 }
 
-/** Selects the connections that reach no chain, or whose handshake fails in a chain with a name that starts with `mesh`. */
-export const failures = {
-  or_filter: {
-    filters: [
-      { response_flag_filter: { flags: ['NR'] } },
-      // Envoy also records a transport failure for each inspected plaintext client, and for a reset after the handshake.
-      logIf(
-        `xds.filter_chain_name.startsWith("mesh") && has(connection.transport_failure_reason) && !("${handover.call}" in filter_state)`,
-      ),
-    ],
-  },
-};
+/**
+ * Decides whether a connection failed in an mTLS handshake. Envoy also records a transport failure for each inspected
+ * plaintext client, which is on another chain, and for a reset after the handshake, when the call is already known.
+ */
+function hasFailedHandshake(): string {
+  return [
+    'xds.filter_chain_name.startsWith("mesh")',
+    'has(connection.transport_failure_reason)',
+    `!("${stateKeys.call}" in filter_state)`,
+  ].join(' && ');
+}

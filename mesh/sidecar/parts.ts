@@ -1,3 +1,4 @@
+/** Small builders for the Envoy messages that several listeners use. */
 import { socketAddress, typedConfig, type EnvoyMessage } from '../../envoy/messages.ts';
 import { sidecar } from './sidecar.ts';
 
@@ -9,18 +10,21 @@ export function extension(name: string, message: string, fields: EnvoyMessage = 
   };
 }
 
+/** Restores the address that the client dialled, before the rules redirected the connection. */
+export const originalDestination = extension('filters.listener.original_dst', 'OriginalDst');
+
 /** Returns a listener's addresses for both IP families. Without `freebind`, Envoy exits in a pod that has no IPv6 address. */
 export function listenOn(
   port: number,
   hasIpv6: boolean,
   [ipv4, ipv6] = ['0.0.0.0', '::'],
 ): EnvoyMessage {
+  const address = socketAddress(ipv4, port);
+  if (!hasIpv6) return { address };
   return {
-    address: socketAddress(ipv4, port),
-    ...(hasIpv6 && {
-      additional_addresses: [{ address: socketAddress(ipv6, port) }],
-      freebind: true,
-    }),
+    address,
+    additional_addresses: [{ address: socketAddress(ipv6, port) }],
+    freebind: true,
   };
 }
 
@@ -50,13 +54,6 @@ export const unlimited = 2 ** 31 - 1;
  * at once, so with a lower limit it would pause and resume after each read of a bulk transfer.
  */
 export const bufferBytes = 128 * 1024;
-/** Replaces an application's own keepalives, which reach only its sidecar. */
-export const networkKeepalive = { keepalive_time: 60, keepalive_interval: 15, keepalive_probes: 5 };
-/** Keeps the conntrack entry alive, and triggers another reset if the rules dropped the first. */
-export const loopbackKeepalive = { keepalive_time: 2, keepalive_interval: 2, keepalive_probes: 30 };
-
-/** SO_PRIORITY. The rules use it to tell the sidecar's outbound connections from the application's. */
-export const priorityOption = { level: 1, name: 12, int_value: sidecar.priority };
 
 /** Returns a source of configuration on the agent's socket. Without `timeout`, Envoy opens no port until the agent responds. */
 export function fromAgent(protocol: 'GRPC' | 'DELTA_GRPC', timeout = '0s'): EnvoyMessage {
@@ -84,6 +81,16 @@ export function stateValue(key: string, format: string, more: EnvoyMessage = {})
   };
 }
 
+/** Returns the format whose value is that of a CEL expression. */
+export function celFormat(expression: string): string {
+  return `%CEL(${expression})%`;
+}
+
+export function setHeader(key: string, format: string): EnvoyMessage {
+  return { header: { key, value: format }, append_action: 'OVERWRITE_IF_EXISTS_OR_ADD' };
+}
+
+/** Returns the network filter that writes these values into the filter state. */
 export function setState(
   values: readonly EnvoyMessage[],
   when = 'on_new_connection',
@@ -110,6 +117,7 @@ export function tcpProxy(
   });
 }
 
+/** Returns a logger that sends the connections which `filter` selects to the agent. `name` is one of `sidecar.logs`. */
 export function accessLog(
   name: string,
   filter: EnvoyMessage,
@@ -126,6 +134,14 @@ export function accessLog(
   };
 }
 
+const responseFlags = { noRoute: 'NR', connectFailed: 'UF', attemptsExhausted: 'URX' };
+
+/** Selects the connections that ended for one of these reasons. */
+export function logIfFlagged(...reasons: readonly (keyof typeof responseFlags)[]): EnvoyMessage {
+  return { response_flag_filter: { flags: reasons.map((reason) => responseFlags[reason]) } };
+}
+
+/** Selects the connections for which a CEL expression holds. */
 export function logIf(expression: string): EnvoyMessage {
   return {
     extension_filter: extension('access_loggers.filters.cel', 'ExpressionFilter', { expression }),
@@ -158,7 +174,7 @@ export function servedFilter(
     config_discovery: {
       config_source: fromAgent('DELTA_GRPC', timeout),
       type_urls: types,
-      ...(timeout !== '0s' && { default_config: initial['typed_config'] }),
+      default_config: timeout === '0s' ? undefined : initial['typed_config'],
     },
   };
 }

@@ -1,5 +1,7 @@
 /**
- * This folder builds the Envoy configuration of sidecars. These constants are shared by the webhook, the agent and running
+ * This folder builds the Envoy configuration of sidecars; docs/how-the-mesh-works.md follows a call through it.
+ *
+ * These constants are shared by the webhook, the agent and running
  * sidecars. Sidecars outlive upgrades, so no value may change. `mesh/cni/sigil-redirect` repeats the user and the ports.
  */
 export const sidecar = {
@@ -25,8 +27,6 @@ export const sidecar = {
   grants: 'grants',
   /** Replaces `grants` until the agent has sent them, in a pod that does not wait for its policies. */
   unrestricted: 'unrestricted',
-  /** The served filter chain that bypasses `grants` while they admit every mTLS caller. */
-  directChain: 'mesh direct',
   /** The filters whose configuration the agent serves; see `mesh/xds/session.ts`. */
   filters: {
     destinations: 'destinations',

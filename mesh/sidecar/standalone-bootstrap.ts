@@ -14,12 +14,12 @@ import { bootstrapYaml, buildBootstrap, inboundParts, type Parts } from '../../e
 import { peerIdForwarding } from '../../envoy/filters.ts';
 import { durationOf, type EnvoyMessage } from '../../envoy/messages.ts';
 import { downstreamTls } from '../../envoy/tls-contexts.ts';
-import { callTags } from './grants-listener.ts';
-import { httpManager, httpState } from './http-filters.ts';
-import { afterHandshake, federatedCaller, grantsState } from './inbound-chains.ts';
+import { federatedCaller, stateForGrants, stateKeys } from './call-state.ts';
+import { internalCluster, internalListeners, limits } from './clusters.ts';
+import { httpManager } from './http-filters.ts';
+import { afterHandshake } from './inbound-chains.ts';
 import { failures } from './inbound-listener.ts';
 import { accessLog, fromAgent, setState, stateValue, tcpProxy } from './parts.ts';
-import { internalCluster, internalListeners, limits } from './sidecar-bootstrap.ts';
 import { sidecar } from './sidecar.ts';
 
 /** Renders the bootstrap (YAML) of `envoy bootstrap -mesh`. Throws CONFIG_INVALID, which names the invalid fields. */
@@ -58,7 +58,7 @@ const header = `# Run Envoy 1.40 or later with --drain-time-s 1, and without --s
 
 function meshInboundParts(options: BootstrapOptions, inbound: InboundOptions): Parts {
   const { listener, cluster } = inboundParts(options, inbound);
-  const state = [stateValue(httpState.caller, federatedCaller), ...grantsState(cluster.name)];
+  const state = [stateValue(stateKeys.caller, federatedCaller()), ...stateForGrants(cluster.name)];
   const chain = {
     name: 'mesh',
     // Reports state this version for every mTLS connection.
@@ -93,7 +93,6 @@ function proxyToGrants(
   return httpManager({
     fetchTimeout: durationOf(options.initial_fetch_timeout_ms),
     waitsForPolicy: true,
-    tags: callTags,
     fields: { stat_prefix: name, ...peerIdForwarding },
     protocolOptions: lifetime('max_connection_duration'),
   });

@@ -1,7 +1,14 @@
+/** Builds what a sidecar serves without mTLS. The kubelet and Prometheus have no identity, so they ask the sidecar instead of the application. */
 import { socketAddress, type EnvoyMessage } from '../../envoy/messages.ts';
-import { metricsRoute } from './metrics-route.ts';
-import { extension, httpOptions, listenOn, speaksHttp2, staticCluster } from './parts.ts';
-import { probeScript, probeScriptRoute, type HttpProbe } from './probe-script.ts';
+import { luaFilter, metricsScriptRoute, probeScriptRoute, type HttpProbe } from './lua-routes.ts';
+import {
+  celFormat,
+  extension,
+  httpOptions,
+  listenOn,
+  speaksHttp2,
+  staticCluster,
+} from './parts.ts';
 import { sidecar } from './sidecar.ts';
 
 /** One plaintext request that the sidecar passes to the application: a probe, a hook or a scrape. `at` is where it arrives. */
@@ -23,14 +30,13 @@ export function statusResources(
   const clusters = [staticCluster('admin', adminAddress)];
   const listeners: EnvoyMessage[] = [];
   const hasHttpProbe = probes.some((probe) => probe.kind === 'http' && !probe.isScrape);
-  // The Lua filter runs only the script that a route names.
-  const filters = [extension('filters.http.lua', 'Lua', hasHttpProbe ? probeScript : {})];
+  const filters = [luaFilter(hasHttpProbe ? ['metrics', 'probe'] : ['metrics'])];
   const routes: EnvoyMessage[] = [
     { match: { path: '/ready' }, direct_response: { status: 200 } },
     {
       match: matchGet('/metrics'),
       route: { cluster: 'admin', prefix_rewrite: '/stats/prometheus?usedonly', timeout: '0s' },
-      ...metricsRoute,
+      ...metricsScriptRoute(),
     },
   ];
   for (const [index, probe] of probes.entries()) {
@@ -108,29 +114,34 @@ const kubeletTls = extension('transport_sockets.tls', 'UpstreamTlsContext', {
 });
 
 function httpRoute(probe: ProbeRoute & { readonly kind: 'http' }, cluster: string): EnvoyMessage {
-  const bracket = (sign: string) => `%CEL(destination.address.startsWith('[') ? '${sign}' : '')%`;
-  const host = `${bracket('[')}%DOWNSTREAM_LOCAL_ADDRESS_WITHOUT_PORT%${bracket(']')}:${probe.port}`;
-  return {
-    match: matchGet(probe.at, probe.isScrape),
+  const { ownHeaders, isScrape } = probe;
+  const route = {
+    match: matchGet(probe.at, isScrape),
     route: {
       cluster,
       prefix_rewrite: probe.path,
       timeout: '0s',
-      ...(!probe.ownHeaders.has('host') && { host_rewrite: host }),
+      host_rewrite: ownHeaders.has('host') ? undefined : podAuthority(probe.port),
     },
-    request_headers_to_remove: ['x-forwarded-proto'].filter((name) => !probe.ownHeaders.has(name)),
-    // A redirect would lead a scraper to a path that has no route here.
-    ...(probe.isScrape
-      ? { response_headers_to_remove: ['location'] }
-      : probeScriptRoute(probe, cluster)),
+    request_headers_to_remove: ownHeaders.has('x-forwarded-proto') ? [] : ['x-forwarded-proto'],
   };
+  // A redirect would lead a scraper to a path that has no route here.
+  if (isScrape) return { ...route, response_headers_to_remove: ['location'] };
+  return { ...route, ...probeScriptRoute(probe, cluster) };
+}
+
+/** Returns the format of the Host header that the kubelet would send: the address that it dialled, with the probed port. */
+function podAuthority(port: number): string {
+  const ifIpv6 = (bracket: string) =>
+    celFormat(`destination.address.startsWith('[') ? '${bracket}' : ''`);
+  return `${ifIpv6('[')}%DOWNSTREAM_LOCAL_ADDRESS_WITHOUT_PORT%${ifIpv6(']')}:${port}`;
 }
 
 function matchGet(path: string, allowsQuery = false): EnvoyMessage {
-  return {
-    path,
-    headers: [header(':method', 'GET'), ...(allowsQuery ? [] : [header(':path', path)])],
-  };
+  const headers = [header(':method', 'GET')];
+  // `path` ignores the query, but the header `:path` includes it.
+  if (!allowsQuery) headers.push(header(':path', path));
+  return { path, headers };
 }
 
 function header(name: string, exact: string): EnvoyMessage {

@@ -12,8 +12,6 @@ export interface DeltaSource {
   readonly typeUrl: string;
   /** Called for each request of the stream, including the first. */
   onRequest?(request: DeltaRequest): void;
-  /** Called before each response, with the nonce that Envoy's answer will carry. */
-  onResponse?(nonce: string): void;
   /** Returns what Envoy should hold, given the versions that it holds; undefined while there is no answer yet. */
   desired(held: ReadonlyMap<string, string>): DesiredResources | undefined;
 }
@@ -48,9 +46,7 @@ export async function serveDelta(
         const encoded = changed.map(([name, resource]) =>
           encodeResource(name, resource, source.typeUrl),
         );
-        const nonce = String(++responses);
-        source.onResponse?.(nonce);
-        await stream.send(deltaResponse(source.typeUrl, nonce, encoded, removed));
+        await stream.send(deltaResponse(source.typeUrl, String(++responses), encoded, removed));
       }
     }
     await alarm.wait(

@@ -5,19 +5,14 @@ import type { EnvoyMessage } from '../../envoy/messages.ts';
 import { markedKey, policyKey, type Table } from '../destinations/table.ts';
 import { ruleAllows, selectPolicies, type ResolvedPolicy } from '../policy/decision.ts';
 import { GrantChains } from '../policy/grant-chains.ts';
-import { requestPolicy } from '../sidecar/http-filters.ts';
-import { anyIdentity, grantsOf, parseCall } from '../policy/grants.ts';
+import { grantsOf, parseCall } from '../policy/grants.ts';
 import { grantsListener } from '../sidecar/grants-listener.ts';
-import { directChain } from '../sidecar/inbound-chains.ts';
-import {
-  enforcementFilter,
-  originalDestination,
-  tlsInspector,
-} from '../sidecar/inbound-listener.ts';
+import { enforcementFilter, tlsInspector } from '../sidecar/inbound-listener.ts';
+import { originalDestination } from '../sidecar/parts.ts';
+import { requestPolicy } from '../sidecar/request-policy.ts';
 import { sidecar } from '../sidecar/sidecar.ts';
-import type { TlsIdentity } from '../sidecar/tls.ts';
 import type { DeltaRequest, DeltaSource } from './delta-stream.ts';
-import { chainResource, filterResource, listenerResource, typeUrls } from './resources.ts';
+import { filterResource, listenerResource, typeUrls } from './resources.ts';
 
 export interface PolicyTarget {
   readonly httpPorts: readonly number[];
@@ -41,10 +36,6 @@ export class InboundSession {
   #active: ReadonlySet<string> = new Set();
   #retired: ReadonlySet<string> = new Set();
   #hasGrants = false;
-  /** The state of the grant for every mTLS caller, which the direct chain follows. Undefined until the grants are planned. */
-  #anyIdentity: 'active' | 'retired' | 'absent' | undefined;
-  /** True once the sidecar has accepted the chain to the application. Until then, a connection could take one that is about to close. */
-  #hasDirectChain = false;
 
   constructor(namespace: string, table: Table, clock: Clock, wake: () => void) {
     this.#namespace = namespace;
@@ -71,7 +62,7 @@ export class InboundSession {
     return {
       typeUrl: typeUrls.listener,
       onRequest: (request) => {
-        if (!isAck(request) || this.#hasGrants) return;
+        if (!isAck(request)) return;
         this.#hasGrants = true;
         this.#wake();
       },
@@ -86,7 +77,6 @@ export class InboundSession {
           this.#clock.monotonic(),
         );
         [this.#active, this.#retired] = [new Set(active), new Set(retired)];
-        this.#followAnyIdentity();
         const version = ['', ...active, '', ...retired].join('\n');
         const listener = listenerResource(version, () =>
           grantsListener(sidecar.grants, active, retired),
@@ -99,34 +89,9 @@ export class InboundSession {
     };
   }
 
-  /**
-   * Serves the direct chain. It keeps its version, and so its connections, while the grant for every mTLS caller has a
-   * chain. The version ignores the content, so that a newer agent does not replace the chain of a running sidecar.
-   */
-  directChain(own: TlsIdentity): DeltaSource {
-    let isGranted = false;
-    let awaitedNonce: string | undefined;
-    return {
-      typeUrl: typeUrls.chain,
-      onResponse: (nonce) => {
-        this.#hasDirectChain = false;
-        awaitedNonce = isGranted ? nonce : undefined;
-      },
-      onRequest: (request) => {
-        if (this.#hasDirectChain || !isAck(request) || request.response_nonce !== awaitedNonce)
-          return;
-        this.#hasDirectChain = true;
-        this.#wake();
-      },
-      desired: () => {
-        if (this.#anyIdentity === undefined) return undefined;
-        isGranted = this.#anyIdentity !== 'absent';
-        const chain = chainResource(isGranted ? 'to application' : 'to grants', () =>
-          directChain(own, isGranted),
-        );
-        return { resources: new Map([[sidecar.directChain, chain]]) };
-      },
-    };
+  /** Returns true if the sidecar has its grants, and this one no longer has a chain among them. */
+  hasClosed(grant: string): boolean {
+    return this.#hasGrants && !this.#active.has(grant) && !this.#retired.has(grant);
   }
 
   /** Serves the filter that authorizes each request on an HTTP port. */
@@ -139,10 +104,9 @@ export class InboundSession {
 
   /** Replaces the filter that lets every caller in, once the sidecar has its grants. */
   enforcementFilter(): DeltaSource {
-    return filterSource(sidecar.filters.enforcement, () => {
-      const isDirect = this.#anyIdentity === 'active' && this.#hasDirectChain;
-      return this.#hasGrants ? enforcementFilter(isDirect ? 'direct' : 'grants') : undefined;
-    });
+    return filterSource(sidecar.filters.enforcement, () =>
+      this.#hasGrants ? enforcementFilter('grants') : undefined,
+    );
   }
 
   /** Serves the TLS inspector while sidecars without the mark may call, and otherwise a filter without effect. */
@@ -150,14 +114,6 @@ export class InboundSession {
     return filterSource(sidecar.filters.inspection, () =>
       this.#table.get(markedKey) ? originalDestination : tlsInspector,
     );
-  }
-
-  #followAnyIdentity(): void {
-    const unlessActive = this.#retired.has(anyIdentity) ? 'retired' : 'absent';
-    const state = this.#active.has(anyIdentity) ? 'active' : unlessActive;
-    if (state === this.#anyIdentity) return;
-    this.#anyIdentity = state;
-    this.#wake();
   }
 
   /** Returns the policies that select the pod; undefined while they are not known. */

@@ -1,16 +1,16 @@
 /**
  * Serves one sidecar's destinations, one Envoy cluster for each address and port.
  *
- * The filter `destinations` names the cluster of each call. `ADDRESS:PORT` is sent ahead. `ADDRESS:PORT/GENERATION` is
- * fetched at the first call. Any other call leaves in plaintext without asking the agent. Envoy never asks twice for one
- * name, so a fetched cluster is freed only by starting a new generation.
+ * The filter `destinations` names the cluster of each call; see `mesh/sidecar/outbound-listener.ts`. A prefetched cluster
+ * is sent before any call. Envoy fetches any other at the first call, and never asks twice for one name. So the name of a
+ * fetched cluster ends with a generation, and such a cluster is freed only by starting a new generation.
  */
 import type { Clock } from '../../common/clock/clock.ts';
 import { bareHost } from '../../common/text/host-port.ts';
 import { addressPrefix, coveringPrefixes } from '../destinations/address-prefixes.ts';
 import type { Directory } from '../destinations/directory.ts';
 import { podKey } from '../destinations/table.ts';
-import { setState, stateValue, useCluster } from '../sidecar/parts.ts';
+import { destinationsFilter, podNetworksFilter } from '../sidecar/outbound-listener.ts';
 import { sidecar } from '../sidecar/sidecar.ts';
 import type { TlsIdentity } from '../sidecar/tls.ts';
 import type { DeltaSource } from './delta-stream.ts';
@@ -38,7 +38,6 @@ const usualPortsPerAddress = 8;
 export const minGenerationMs = 60_000;
 /** Protects the agent from a sidecar that asks for every address. */
 const maxFetched = 30_000;
-const isPodNetwork = 'sigil.pod_network';
 
 export class OutboundSession {
   readonly #namespace: string;
@@ -66,13 +65,13 @@ export class OutboundSession {
     return this.#fetchedKeys.has(key);
   }
 
-  aheadClusters(own: TlsIdentity): DeltaSource {
+  prefetchedClusters(own: TlsIdentity): DeltaSource {
     const removedAtMs = new Map<string, number>();
     return {
       typeUrl: typeUrls.cluster,
       desired: (held) => {
         const nowMs = this.#clock.monotonic();
-        const names = new Set(this.#directory.planFor(this.#namespace).ahead);
+        const names = new Set(this.#directory.planFor(this.#namespace).prefetched);
         for (const name of names) removedAtMs.delete(name);
         for (const name of held.keys())
           if (!names.has(name) && !removedAtMs.has(name)) removedAtMs.set(name, nowMs);
@@ -96,7 +95,7 @@ export class OutboundSession {
       onRequest: ({ resource_names_subscribe: names }) => {
         const targets = names.flatMap((name) => {
           const target = parseClusterName(name);
-          // A name without a generation is served by `aheadClusters`.
+          // A name without a generation is served by `prefetchedClusters`.
           return target?.generation === undefined
             ? []
             : [{ ...target, generation: target.generation, name }];
@@ -147,17 +146,9 @@ export class OutboundSession {
         const knownPods = this.#fetched
           ? coveringPrefixes(this.#called.keys().map(addressPrefix))
           : inherited.filter((prefix) => /^\[?[\da-f.:\]]+$/.test(prefix));
-        const { ahead, onDemand } = this.#directory.planFor(this.#namespace);
-        const isOnDemand = `'${isPodNetwork}' in filter_state || ${startsWithAny([...new Set([...onDemand, ...knownPods])])}`;
-        const filter = setState([
-          // Two expressions, because Envoy's CEL cannot join strings.
-          useCluster(
-            `%CEL(${isOnDemand} ? destination.address : '')%%CEL(${isOnDemand} ? '/${this.#generation}' : '')%`,
-          ),
-          useCluster(
-            `%CEL(destination.address in [${ahead.map((one) => `'${one}'`).join()}] ? destination.address : '')%`,
-          ),
-        ]);
+        const { prefetched, onDemand } = this.#directory.planFor(this.#namespace);
+        const prefixes = [...new Set([...onDemand, ...knownPods])];
+        const filter = destinationsFilter(prefetched, prefixes, this.#generation);
         const version = [versionOf(filter), this.#generation, ...knownPods].join(' ');
         return {
           resources: new Map([[name, filterResource(name, filter, version)]]),
@@ -173,12 +164,7 @@ export class OutboundSession {
     return {
       typeUrl: typeUrls.filter,
       desired: () => {
-        const filter = setState([
-          stateValue(
-            isPodNetwork,
-            `%CEL(${startsWithAny(this.#directory.podNetworks)} ? 'true' : '')%`,
-          ),
-        ]);
+        const filter = podNetworksFilter(this.#directory.podNetworks);
         const resource = {
           ...filterResource(name, filter),
           ...(expires && { ttlSeconds: podNetworksTtlSeconds }),
@@ -230,10 +216,4 @@ function parseClusterName(name: string): Target | undefined {
     port: Number(port),
     generation: generation === undefined ? undefined : Number(generation),
   };
-}
-
-function startsWithAny(prefixes: readonly string[]): string {
-  return (
-    prefixes.map((prefix) => `destination.address.startsWith('${prefix}')`).join(' || ') || 'false'
-  );
 }

@@ -3,16 +3,15 @@ import { hash } from 'node:crypto';
 import type { EnvoyMessage } from '../../envoy/messages.ts';
 import { envoy } from '../../proto/gen/envoy-mesh.js';
 import type { Init } from '../../proto/gen/runtime.js';
-import { bufferBytes, networkKeepalive, priorityOption, unlimited } from '../sidecar/parts.ts';
+import { bufferBytes, unlimited } from '../sidecar/parts.ts';
 import { sidecar } from '../sidecar/sidecar.ts';
+import { hopLimitOptions, networkKeepalive, priorityOption } from '../sidecar/socket-options.ts';
 import { clientTls, type TlsIdentity } from '../sidecar/tls.ts';
 
-const { Cluster, FilterChain, Listener, StringValue, TypedExtensionConfig, TypedStruct } =
-  envoy.extract;
+const { Cluster, Listener, StringValue, TypedExtensionConfig, TypedStruct } = envoy.extract;
 
 export const typeUrls = {
   cluster: 'type.googleapis.com/envoy.config.cluster.v3.Cluster',
-  chain: 'type.googleapis.com/envoy.config.listener.v3.FilterChain',
   filter: 'type.googleapis.com/envoy.config.core.v3.TypedExtensionConfig',
   listener: 'type.googleapis.com/envoy.config.listener.v3.Listener',
 };
@@ -38,17 +37,6 @@ export function filterResource(
   return { version, encode: () => TypedExtensionConfig.encode(pack({ ...filter, name })).finish() };
 }
 
-export function chainResource(version: string, build: () => EnvoyMessage): Resource {
-  const encode = () => {
-    const { transport_socket_connect_timeout: timeout, ...chain } = build();
-    const seconds = Number.parseInt(String(timeout), 10);
-    return FilterChain.encode(
-      pack({ ...chain, transport_socket_connect_timeout: { seconds } }),
-    ).finish();
-  };
-  return { version, encode };
-}
-
 export function listenerResource(version: string, build: () => EnvoyMessage): Resource {
   const encode = () => {
     const { per_connection_buffer_limit_bytes: value, ...listener } = build();
@@ -65,27 +53,29 @@ export function clusterResource(
   own: TlsIdentity,
   peerIds: readonly string[] | undefined,
 ): Resource {
+  if (peerIds === undefined) {
+    const plaintext = { ...destinationCluster, name, alt_stat_name: sidecar.clusters.passthrough };
+    return { version: 'plaintext', encode: () => Cluster.encode(plaintext).finish() };
+  }
   const encode = () =>
     Cluster.encode({
+      ...destinationCluster,
       name,
-      alt_stat_name: peerIds ? sidecar.clusters.mesh : sidecar.clusters.passthrough,
-      ...originalDestinationCluster,
-      ...(peerIds && {
-        transport_socket: pack(clientTls(own, peerIds)),
-        upstream_bind_config: name.startsWith('[') ? markIpv6 : markIpv4,
-      }),
+      alt_stat_name: sidecar.clusters.mesh,
+      transport_socket: pack(clientTls(own, peerIds)),
+      upstream_bind_config: name.startsWith('[') ? markedAsMtls.ipv6 : markedAsMtls.ipv4,
     }).finish();
-  if (peerIds === undefined) return { version: 'plaintext', encode };
   const version = peerVersions.get(peerIds) ?? versionOf(peerIds);
   peerVersions.set(peerIds, version);
   return { version, encode };
 }
 
 const peerVersions = new WeakMap<readonly string[], string>();
-const originalDestinationCluster = {
-  // ORIGINAL_DST and CLUSTER_PROVIDED.
-  type: 4,
-  lb_policy: 6,
+/** Values of Envoy's enums `Cluster.DiscoveryType` and `Cluster.LbPolicy`. */
+const [ORIGINAL_DST, CLUSTER_PROVIDED] = [4, 6];
+const destinationCluster = {
+  type: ORIGINAL_DST,
+  lb_policy: CLUSTER_PROVIDED,
   connect_timeout: { seconds: 30 },
   // It has one host, so there is nothing to clean up.
   cleanup_interval: { seconds: 3600 },
@@ -102,12 +92,14 @@ const originalDestinationCluster = {
     ),
   },
 };
-const mark = (address: string, level: number, name: number) => ({
+const bindWith = (address: string, hopLimit: Init<envoy.extract.SocketOption>) => ({
   source_address: { address, port_value: 0 },
-  socket_options: [{ level, name, int_value: sidecar.hopLimit }, priorityOption],
+  socket_options: [hopLimit, priorityOption],
 });
-/** IP_TTL and IPV6_UNICAST_HOPS. */
-const [markIpv4, markIpv6] = [mark('0.0.0.0', 0, 2), mark('::', 41, 16)];
+const markedAsMtls = {
+  ipv4: bindWith('0.0.0.0', hopLimitOptions.ipv4),
+  ipv6: bindWith('::', hopLimitOptions.ipv6),
+};
 
 /**
  * Replaces each `typed_config` with an Any. Envoy takes any extension's configuration as JSON in a TypedStruct, so the

@@ -1,5 +1,5 @@
 /**
- * Serves the APIs that a sidecar uses apart from SDS: incremental discovery of listeners, clusters, chains and filters, and its
+ * Serves the APIs that a sidecar uses apart from SDS: incremental discovery of listeners, clusters and filters, and its
  * access log. Nothing is served before the agent has the whole mesh destination table.
  */
 import type { Clock } from '../../common/clock/clock.ts';
@@ -29,6 +29,7 @@ import {
   type DeltaStream,
 } from './delta-stream.ts';
 import type { PolicyTarget } from './inbound-session.ts';
+import { legacyDirectChain } from './legacy/direct-chain.ts';
 import { serveLegacyListeners } from './legacy/listener-delta.ts';
 import { namespaceOf, Sessions, type Session } from './session.ts';
 
@@ -106,18 +107,12 @@ function routeListeners(
 function routeClusters({ node, resource_names_subscribe: names }: DeltaRequest): ReturnType<Route> {
   const own = tlsIdentityOf(node);
   return names.every((name) => name === '*')
-    ? { kind: 'ahead', source: ({ outbound }) => outbound.aheadClusters(own) }
+    ? { kind: 'prefetched', source: ({ outbound }) => outbound.prefetchedClusters(own) }
     : { kind: 'fetched', source: ({ outbound }) => outbound.fetchedClusters(own) };
 }
 
-function routeChain({ node, resource_names_subscribe: names }: DeltaRequest): ReturnType<Route> {
-  if (names.join() !== sidecar.directChain)
-    throw new SpiffeError(
-      'NOT_FOUND',
-      `the aggregated stream serves only the filter chain "${sidecar.directChain}"`,
-    );
-  const own = tlsIdentityOf(node);
-  return { kind: 'chain', source: ({ inbound }) => inbound.directChain(own) };
+function routeChain(): ReturnType<Route> {
+  return { kind: 'chain', source: ({ inbound }) => legacyDirectChain(inbound) };
 }
 
 function routeFilter(first: DeltaRequest, pod: SidecarPod, deps: SidecarDeps): ReturnType<Route> {

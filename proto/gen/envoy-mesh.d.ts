@@ -289,9 +289,7 @@ export namespace envoy {
     class FilterChain {
       constructor(properties?: Init<FilterChain>);
       filters: envoy.extract.Filter[];
-      transport_socket: envoy.extract.TransportSocket | null;
       name: string;
-      transport_socket_connect_timeout: envoy.extract.Duration | null;
       static encode(message: Init<FilterChain>, writer?: Writer): Writer;
       static decode(bytes: Uint8Array, length?: number): FilterChain;
     }

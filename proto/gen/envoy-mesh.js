@@ -3403,9 +3403,7 @@ export const envoy = $root.envoy = (() => {
             };
 
             FilterChain.prototype.filters = $util.emptyArray;
-            FilterChain.prototype.transport_socket = null;
             FilterChain.prototype.name = "";
-            FilterChain.prototype.transport_socket_connect_timeout = null;
 
             FilterChain.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -3417,12 +3415,8 @@ export const envoy = $root.envoy = (() => {
                 if (message.filters != null && message.filters.length)
                     for (let i = 0; i < message.filters.length; ++i)
                         $root.envoy.extract.Filter.encode(message.filters[i], writer.uint32(26).fork(), _depth + 1).ldelim();
-                if (message.transport_socket != null && $Object.hasOwnProperty.call(message, "transport_socket"))
-                    $root.envoy.extract.TransportSocket.encode(message.transport_socket, writer.uint32(50).fork(), _depth + 1).ldelim();
                 if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
                     writer.uint32(58).string(message.name);
-                if (message.transport_socket_connect_timeout != null && $Object.hasOwnProperty.call(message, "transport_socket_connect_timeout"))
-                    $root.envoy.extract.Duration.encode(message.transport_socket_connect_timeout, writer.uint32(74).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3464,12 +3458,6 @@ export const envoy = $root.envoy = (() => {
                             message.filters.push($root.envoy.extract.Filter.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
-                    case 6: {
-                            if (wireType !== 2)
-                                break;
-                            message.transport_socket = $root.envoy.extract.TransportSocket.decode(reader, reader.size(), $undefined, _depth + 1, message.transport_socket);
-                            continue;
-                        }
                     case 7: {
                             if (wireType !== 2)
                                 break;
@@ -3477,12 +3465,6 @@ export const envoy = $root.envoy = (() => {
                                 message.name = value;
                             else
                                 delete message.name;
-                            continue;
-                        }
-                    case 9: {
-                            if (wireType !== 2)
-                                break;
-                            message.transport_socket_connect_timeout = $root.envoy.extract.Duration.decode(reader, reader.size(), $undefined, _depth + 1, message.transport_socket_connect_timeout);
                             continue;
                         }
                     }

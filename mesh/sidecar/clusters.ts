@@ -1,0 +1,89 @@
+/** Builds the static clusters of a sidecar. In Envoy, a cluster is a place to connect to, with the settings for that. */
+import { socketAddress, type EnvoyMessage } from '../../envoy/messages.ts';
+import { bufferBytes, extension, httpOptions, staticCluster, unlimited } from './parts.ts';
+import { sidecar } from './sidecar.ts';
+import {
+  loopbackKeepalive,
+  loopbackOnlyOption,
+  networkKeepalive,
+  priorityOption,
+} from './socket-options.ts';
+
+/** Cluster fields that lift Envoy's limits, so that the application decides how many connections it accepts. */
+export const limits = {
+  per_connection_buffer_limit_bytes: bufferBytes,
+  circuit_breakers: {
+    thresholds: [
+      { max_connections: unlimited, max_pending_requests: unlimited, max_requests: unlimited },
+    ],
+  },
+};
+
+/** The bootstrap extension without which Envoy has no internal listeners. */
+export const internalListeners = extension('bootstrap.internal_listener', 'InternalListener', {
+  // A stalled connection fills this buffer as well as those on both sides of it.
+  // A size below `bufferBytes` saves that memory, and costs a bulk transfer about 3 % more CPU.
+  buffer_size_kb: 64,
+});
+
+/** Returns the cluster that hands connections, with their filter state, to an internal listener. */
+export function internalCluster(listener: string): EnvoyMessage {
+  const address = { envoy_internal_address: { server_listener_name: listener } };
+  const rawBytes = extension('transport_sockets.raw_buffer', 'RawBuffer');
+  return staticCluster(listener, address, {
+    ...limits,
+    ...httpOptions({
+      use_downstream_protocol_config: {
+        http_protocol_options: { enable_trailers: true, allow_custom_methods: true },
+        http2_protocol_options: {},
+      },
+      common_http_protocol_options: { max_headers_count: 1_000 },
+    }),
+    // A pool keeps the filter state of its first connection. Without this, a caller would get an earlier caller's identity.
+    connection_pool_per_downstream_connection: true,
+    transport_socket: extension(
+      'transport_sockets.internal_upstream',
+      'InternalUpstreamTransport',
+      { transport_socket: rawBytes },
+    ),
+  });
+}
+
+/** Returns the cluster of the outbound calls that leave in plaintext. */
+export function passthroughCluster(): EnvoyMessage {
+  return originalDestinationCluster(sidecar.clusters.passthrough, {
+    upstream_bind_config: { socket_options: [priorityOption] },
+    upstream_connection_options: { tcp_keepalive: networkKeepalive },
+  });
+}
+
+/** Returns the two clusters that lead to the application. With the first, the application sees its pod's own address. */
+export function applicationClusters(hasIpv6: boolean): EnvoyMessage[] {
+  const { application, applicationAsClient } = sidecar.clusters;
+  const source = (address: string) => socketAddress(address, 0)['socket_address'];
+  const asClient = originalDestinationCluster(applicationAsClient, {
+    // The rules recognise these source addresses. Because they are loopback addresses, the connection cannot leave the pod.
+    upstream_bind_config: {
+      source_address: source('127.0.0.6'),
+      socket_options: [loopbackOnlyOption],
+      extra_source_addresses: hasIpv6 ? [{ address: source('::1'), socket_options: {} }] : [],
+    },
+    upstream_connection_options: { tcp_keepalive: loopbackKeepalive },
+    // Each client address is a host of this cluster.
+    cleanup_interval: '1s',
+    alt_stat_name: application,
+  });
+  return [originalDestinationCluster(application), asClient];
+}
+
+/** Returns a cluster that dials the address that the connection was meant for. */
+function originalDestinationCluster(name: string, more: EnvoyMessage = {}): EnvoyMessage {
+  return {
+    name,
+    type: 'ORIGINAL_DST',
+    lb_policy: 'CLUSTER_PROVIDED',
+    connect_timeout: '30s',
+    ...limits,
+    ...more,
+  };
+}

@@ -1,0 +1,112 @@
+/** Builds the listener to which the rules redirect the application's calls, and the filters by which the agent steers them. */
+import type { EnvoyMessage } from '../../envoy/messages.ts';
+import {
+  accessLog,
+  bufferBytes,
+  celFormat,
+  fromAgent,
+  listenOn,
+  logIf,
+  logIfFlagged,
+  originalDestination,
+  servedFilter,
+  setState,
+  stateValue,
+  tcpProxy,
+  useCluster,
+  whileOpen,
+} from './parts.ts';
+import { sidecar, type MeshMode } from './sidecar.ts';
+import { loopbackKeepalive } from './socket-options.ts';
+
+export function outboundListener(
+  mode: MeshMode,
+  hasIpv6: boolean,
+  fetchTimeout: string,
+): EnvoyMessage {
+  const { outbound: port } = sidecar.ports;
+  const { destinations, podNetworks, expiringPodNetworks } = sidecar.filters;
+
+  // A call to this listener's own address would loop. A chain without filters closes it.
+  const loopback = [{ address_prefix: '127.0.0.0', prefix_len: 8 }];
+  if (hasIpv6) loopback.push({ address_prefix: '::1', prefix_len: 128 });
+  const loop = { filter_chain_match: { destination_port: port, prefix_ranges: loopback } };
+
+  // Both filters come from the agent. Until then they choose no cluster, and calls leave in plaintext.
+  const served = [mode === 'strict' ? podNetworks : expiringPodNetworks, destinations];
+  const chooseCluster = served.map((name) => servedFilter(name, fetchTimeout, setState([])));
+
+  return {
+    name: 'outbound',
+    ...listenOn(port, hasIpv6, ['127.0.0.1', '::1']),
+    per_connection_buffer_limit_bytes: bufferBytes,
+    tcp_keepalive: loopbackKeepalive,
+    listener_filters: [originalDestination],
+    filter_chains: [loop],
+    default_filter_chain: { filters: [...chooseCluster, outboundProxy()] },
+  };
+}
+
+/** Returns the filter that marks the calls to these prefixes of pod addresses, for `destinationsFilter`. */
+export function podNetworksFilter(prefixes: readonly string[]): EnvoyMessage {
+  return setState([stateValue(podNetworkKey, celFormat(`${isToAny(prefixes)} ? 'true' : ''`))]);
+}
+
+/**
+ * Returns the filter that names the cluster of each call. The later value wins, and an empty one sets nothing.
+ *
+ * - A call into a pod network or to a prefix of `onDemand` gets `ADDRESS:PORT/GENERATION`, which Envoy fetches at the first call.
+ * - A call to one of `prefetched` gets `ADDRESS:PORT`, which Envoy already has.
+ * - Any other call gets none, and leaves in plaintext without asking the agent.
+ */
+export function destinationsFilter(
+  prefetched: readonly string[],
+  onDemand: readonly string[],
+  generation: number,
+): EnvoyMessage {
+  const valueIf = (condition: string, value: string) => celFormat(`${condition} ? ${value} : ''`);
+  // Two expressions, because Envoy's CEL cannot join strings.
+  const fetchedName =
+    valueIf(isOnDemand(onDemand), 'destination.address') +
+    valueIf(isOnDemand(onDemand), `'/${generation}'`);
+  const prefetchedName = valueIf(isPrefetched(prefetched), 'destination.address');
+  return setState([useCluster(fetchedName), useCluster(prefetchedName)]);
+}
+
+function outboundProxy(): EnvoyMessage {
+  const { outbound, unreachable } = sidecar.logs;
+  const whileOpenInPlaintext = {
+    and_filter: { filters: [whileOpen.filter, logIf(isSentInPlaintext())] },
+  };
+  const clusterTag = { custom_tags: [{ tag: 'cluster', value: '%UPSTREAM_CLUSTER%' }] };
+  return tcpProxy(sidecar.clusters.passthrough, 'out', {
+    on_demand: { odcds_config: fromAgent('DELTA_GRPC'), timeout: '15s' },
+    // A called pod resets the first hello from an address whose hop limit was rewritten.
+    max_connect_attempts: 3,
+    access_log: [
+      accessLog(outbound, whileOpenInPlaintext),
+      accessLog(unreachable, logIfFlagged('attemptsExhausted'), clusterTag),
+    ],
+    ...whileOpen.options,
+  });
+}
+
+const podNetworkKey = 'sigil.pod_network';
+
+function isSentInPlaintext(): string {
+  return '!has(upstream.tls_version)';
+}
+
+function isOnDemand(prefixes: readonly string[]): string {
+  return `'${podNetworkKey}' in filter_state || ${isToAny(prefixes)}`;
+}
+
+function isPrefetched(destinations: readonly string[]): string {
+  return `destination.address in [${destinations.map((one) => `'${one}'`).join()}]`;
+}
+
+/** Decides whether the call's `ADDRESS:PORT` starts with one of the prefixes. */
+function isToAny(prefixes: readonly string[]): string {
+  const tests = prefixes.map((prefix) => `destination.address.startsWith('${prefix}')`);
+  return tests.join(' || ') || 'false';
+}

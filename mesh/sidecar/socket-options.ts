@@ -1,0 +1,28 @@
+/** The options that a sidecar sets on its sockets. The rules of `mesh/cni/sigil-redirect` recognise connections by them. */
+import { sidecar } from './sidecar.ts';
+
+/** Envoy takes the arguments of setsockopt(2) as numbers. These are those of Linux on x86-64 and arm64. */
+const [IPPROTO_IP, SOL_SOCKET, IPPROTO_IPV6] = [0, 1, 41];
+const [IP_TTL, SO_PRIORITY, IPV6_UNICAST_HOPS, SO_BINDTODEVICE] = [2, 12, 16, 25];
+
+/** Tells the sidecar's outbound connections from the application's. */
+export const priorityOption = { level: SOL_SOCKET, name: SO_PRIORITY, int_value: sidecar.priority };
+
+/** Tells the called pod that a connection will start with a sidecar's TLS hello. */
+export const hopLimitOptions = {
+  ipv4: { level: IPPROTO_IP, name: IP_TTL, int_value: sidecar.hopLimit },
+  ipv6: { level: IPPROTO_IPV6, name: IPV6_UNICAST_HOPS, int_value: sidecar.hopLimit },
+};
+
+/** Keeps a connection to the application inside the pod, although it is dialled to the client's address. */
+export const loopbackOnlyOption = {
+  level: SOL_SOCKET,
+  name: SO_BINDTODEVICE,
+  buf_value: btoa('lo'),
+};
+
+/** Replaces an application's own keepalives, which reach only its sidecar. */
+export const networkKeepalive = { keepalive_time: 60, keepalive_interval: 15, keepalive_probes: 5 };
+
+/** Keeps the conntrack entry alive, and triggers another reset if the rules dropped the first. */
+export const loopbackKeepalive = { keepalive_time: 2, keepalive_interval: 2, keepalive_probes: 30 };
