@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { silentLogger as log } from '../../common/log/logger.ts';
 import type { ConnectionTotal } from '../../mesh/connections/connection-total.ts';
-import type { Row } from '../../mesh/destinations/table.ts';
+import { staleKey, type Row } from '../../mesh/destinations/table.ts';
 import { meshService } from '../../common/rpc/services/server-mesh.ts';
 import { FakeClock } from '../../testkit/fake-clock.ts';
 import { rowOf } from '../../testkit/mesh/mesh.ts';
@@ -47,17 +47,46 @@ test('TableMirror applies only complete changes, and keeps its table through a o
   await clock.advance(0);
   open.send([a], '', true);
   assert.deepEqual([table.version, table.size], ['', 0]);
+  assert.equal(mirror.ageMs, Infinity);
   open.send([b], 'v1');
+  assert.equal(mirror.ageMs, 0);
   open.send([], '', true);
   isUnreachable = true;
   open.fail();
   await clock.advance(3_600_000);
   isUnreachable = false;
   await clock.advance(4_000);
+  assert.equal(mirror.ageMs, 3_604_000, 'a watch that has not answered does not count');
   open.send([], 'v1');
   assert.deepEqual([open.held, ...table.keys()], [table.version, a.key, b.key]);
   open.send([b], 'v2', true);
   assert.deepEqual([...table.keys()], [b.key]);
+});
+
+test('TableMirror counts a stale table as never current after a start, and as ageing later', async (t) => {
+  const clock = new FakeClock();
+  let setStale!: (isStale: boolean) => void;
+  const mirror = new TableMirror({
+    clock,
+    log,
+    watch: (_, onChange) =>
+      new Promise(() => {
+        setStale = (isStale) => {
+          const rows = [a, { key: staleKey, is_stale: isStale }];
+          onChange(codec.decode(codec.encode({ rows, version: 'v' }).finish()));
+        };
+      }),
+  });
+  run(t, mirror);
+  mirror.connected();
+  const ages = [];
+  for (const isStale of [true, false, true]) {
+    await clock.advance(0);
+    setStale(isStale);
+    await clock.advance(5_000);
+    ages.push(mirror.ageMs);
+  }
+  assert.deepEqual(ages, [Infinity, 0, 5_000]);
 });
 
 function startCounts(t: TestContext) {

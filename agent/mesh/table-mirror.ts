@@ -15,6 +15,8 @@ interface TableMirrorOptions {
     onChange: (change: TableChange) => void,
     signal: AbortSignal,
   ) => Promise<void>;
+  /** Called when a watch has delivered its first change, and when the table turns stale or current. */
+  readonly onRenewed?: () => void;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -29,6 +31,8 @@ export class TableMirror {
   readonly #alarm: Alarm;
   #attempt = new AbortController();
   #isFailing = false;
+  /** When the table stopped being current; undefined while it is. */
+  #outdatedSinceMs: number | undefined = -Infinity;
 
   constructor(options: TableMirrorOptions) {
     this.#options = options;
@@ -36,11 +40,17 @@ export class TableMirror {
   }
 
   /**
-   * False while the table may be stale, because the watch is failing or the server cannot watch the
-   * cluster.
+   * How long the table may have been out of date, because no watch is open or the server cannot watch the cluster. It is 0
+   * while the table is current, and Infinity if it never was.
    */
-  get isCurrent(): boolean {
-    return !this.#isFailing && this.table.get(staleKey) === undefined;
+  get ageMs(): number {
+    if (this.#outdatedSinceMs === undefined) return 0;
+    return Math.max(1, this.#options.clock.monotonic() - this.#outdatedSinceMs);
+  }
+
+  /** True if the server has said that it cannot watch the cluster. */
+  get isStale(): boolean {
+    return this.table.get(staleKey) !== undefined;
   }
 
   /** Starts the watch, or moves it to the agent's new connection. */
@@ -75,6 +85,8 @@ export class TableMirror {
             { error },
           );
         this.#isFailing = true;
+      } finally {
+        this.#outdatedSinceMs ??= this.#options.clock.monotonic();
       }
     }
   }
@@ -82,6 +94,7 @@ export class TableMirror {
   #receiver(backoff: Backoff): (change: TableChange) => void {
     const { table } = this;
     const rows = new Map<string, Row>();
+    let wasStale: boolean | undefined;
     return (change) => {
       if (change.replaces_all) for (const key of table.keys()) rows.set(key, { key });
       for (const row of change.rows) rows.set(row.key, row);
@@ -91,6 +104,10 @@ export class TableMirror {
       rows.clear();
       backoff.reset();
       this.#isFailing = false;
+      if (this.isStale) this.#outdatedSinceMs ??= this.#options.clock.monotonic();
+      else this.#outdatedSinceMs = undefined;
+      if (wasStale !== this.isStale) this.#options.onRenewed?.();
+      wasStale = this.isStale;
       if (shouldLog) this.#options.log.info('The mesh table is complete', { count: table.size });
     };
   }

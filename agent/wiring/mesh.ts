@@ -1,15 +1,17 @@
 import type { Call, ServedMethod } from '../../common/rpc/contract.ts';
 import { meshService } from '../../common/rpc/services/server-mesh.ts';
 import { createSidecarServices } from '../../mesh/xds/service.ts';
+import { Sessions } from '../../mesh/xds/session.ts';
 import type { AgentContext } from '../context.ts';
 import { ConnectionCounts } from '../mesh/connection-counts.ts';
 import { sidecarPod } from '../mesh/sidecar-pod.ts';
+import { SidecarReporter } from '../mesh/sidecar-reporter.ts';
 import { TableMirror } from '../mesh/table-mirror.ts';
 import { findWorkloadPod } from '../mesh/workload-pod.ts';
 import type { ServerConnection } from './server-connection.ts';
 import type { Workloads } from './workloads.ts';
 
-/** Serves the mesh destination table to injected sidecars, and reports their connections to the server. */
+/** Serves the mesh destination table to injected sidecars, and reports their connections and state to the server. */
 export function startMesh(
   context: AgentContext,
   server: ServerConnection,
@@ -21,6 +23,7 @@ export function startMesh(
   const mirror = new TableMirror({
     watch: (version, onChange, signal) =>
       client.watch(meshService.WatchTable, { version }, onChange, signal),
+    onRenewed: () => reporter.repeat(),
     clock,
     log,
   });
@@ -35,20 +38,31 @@ export function startMesh(
     server.on('dialled', () => part.connected());
     run(part);
   }
+  const { table } = mirror;
+  const state = {
+    table,
+    tableAgeMs: () => mirror.ageMs,
+    onStateChange: () => reporter.changed(),
+    clock,
+  };
+  const sessions = new Sessions(state);
+  const reporter: SidecarReporter = new SidecarReporter({
+    read: () =>
+      table.version === ''
+        ? undefined
+        : { sidecars: sessions.states(), is_table_stale: mirror.isStale },
+    send: (report, signal) => client.call(meshService.ReportSidecars, report, signal),
+    clock,
+    log,
+  });
+  run(reporter);
   const podOf = async ({ peer, signal }: Call) => {
     await serving.wait(holdMs, signal);
     const caller = await callers.find(peer);
     return findWorkloadPod(caller, mirror) ?? sidecarPod(caller);
   };
-  return createSidecarServices({
-    podOf,
-    trustDomain: context.config.trustDomain,
-    table: mirror.table,
-    isTableCurrent: () => mirror.isCurrent,
-    connections,
-    clock,
-    log,
-  });
+  const { trustDomain } = context.config;
+  return createSidecarServices({ ...state, podOf, trustDomain, connections, log }, sessions);
 }
 
 /** How long a stream may wait for the first sync. */

@@ -120,7 +120,7 @@ test('a pod with the annotation gets the rules, and a second call replaces them'
   assert.deepEqual(add({ 'sigil/redirect': 'in=9090' }), { status: 0, answer: prevResult });
   assert.match(rules(), /dport 9090 return\s+meta l4proto tcp redirect to :15006/);
   assert.equal(add({ 'sigil/redirect': '' }).status, 0);
-  assert.match(rules(), /15021-15039 } return\s+meta l4proto tcp redirect to :15006/);
+  assert.match(rules(), /15022-15039 return\s+meta l4proto tcp redirect to :15006/);
 });
 
 test("a pod with a current sidecar gets the rules that keep client addresses, for the addresses of the runtime's result", () => {
@@ -133,6 +133,18 @@ test("a pod with a current sidecar gets the rules that keep client addresses, fo
     add({ ...annotations, 'mesh.sigil/plaintext-ports': '1};flush' }).answer.details ?? '',
     /must be ports/,
   );
+});
+
+test('the plugin exempts only the probe ports that a pod names, and all of them for a pod of 0.3', () => {
+  const annotations = { 'sigil/redirect': '', 'mesh.sigil/plaintext-ports': '0' };
+  assert.equal(add(annotations).status, 0);
+  assert.match(rules(), /dport 15022-15039 return/);
+  assert.equal(add({ ...annotations, 'mesh.sigil/probe-ports': '15022' }).status, 0);
+  assert.deepEqual(
+    new Set(rules().match(/dport 15022\S* return/g)),
+    new Set(['dport 15022 return']),
+  );
+  assert.notEqual(add({ ...annotations, 'mesh.sigil/probe-ports': '1};flush' }).status, 0);
 });
 
 test('sigil-redirect falls back to the basic rules with a warning when the kernel refuses the full ones', () => {

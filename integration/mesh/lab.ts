@@ -6,19 +6,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock as clock, type Clock } from '../../common/clock/clock.ts';
 import type { Labels } from '../../common/kube/kube-object.ts';
+import { certificatesToPem, encodePem } from '../../common/x509/pem.ts';
 import type { ConnectionTotal } from '../../mesh/connections/connection-total.ts';
 import { Table } from '../../mesh/destinations/table.ts';
 import { createPeerTracker } from '../../common/peertracker/peer-tracker.ts';
-import type { LocalPeer, Peer } from '../../common/rpc/contract.ts';
+import type { Call, LocalPeer, Peer } from '../../common/rpc/contract.ts';
 import { createRpcServer, type RpcServer } from '../../common/rpc/server/rpc-server.ts';
 import { createSidecarServices, type SidecarPod } from '../../mesh/xds/service.ts';
+import { Sessions } from '../../mesh/xds/session.ts';
 import type { Container, PodObject } from '../../mesh/webhook/pod-spec.ts';
 import { envoyBinary } from '../../testkit/envoy/envoy-binary.ts';
 import { RecordedLog, sdsFixture } from '../../testkit/envoy/envoy-service.ts';
 import { FakeIdentitySource } from '../../testkit/envoy/envoy-source.ts';
 import { anIdentity, aView } from '../../testkit/envoy/envoy-views.ts';
 import { idOf, injected } from '../../testkit/mesh/mesh.ts';
-import { createTestCa } from '../../testkit/pki/test-ca.ts';
+import { createTestCa, type Fault } from '../../testkit/pki/test-ca.ts';
 import { eventually, PermanentFailure, when } from '../harness/poll.ts';
 import { previousPrograms } from '../spire/previous-release.ts';
 import { attachPod, setUpNode, type LabPod } from './lab-network.ts';
@@ -85,7 +87,10 @@ export interface LabSidecar {
  */
 export class Lab {
   table = new Table();
-  isTableCurrent = true;
+  /** What the agent knows about its table; see `TableAge`. */
+  tableAgeMs = 0;
+  /** The sidecars that are connected to the agent. */
+  sessions: Sessions | undefined;
   readonly seen: ConnectionTotal[] = [];
   readonly log = new RecordedLog();
   readonly #folder = mkdtempSync(join(tmpdir(), 'sigil-mesh-'));
@@ -120,15 +125,20 @@ export class Lab {
       { clock, sourceFor: (peer) => Promise.resolve(callerOf(peer).source) },
     );
     const connections = { add: (total: ConnectionTotal) => void this.seen.push(total) };
-    const own = createXds({
-      podOf: ({ peer }) => Promise.resolve(callerOf(peer)),
+    const deps = {
+      podOf: ({ peer }: Call) => Promise.resolve(callerOf(peer)),
       trustDomain: 'example.test',
       table,
-      isTableCurrent: () => this.isTableCurrent,
+      tableAgeMs: () => this.tableAgeMs,
+      // The code of 0.3 asks this instead.
+      isTableCurrent: () => this.tableAgeMs === 0,
+      onStateChange: () => undefined,
       connections,
       clock: meshClock,
       log,
-    });
+    };
+    this.sessions = new Sessions(deps);
+    const own = createXds(deps, this.sessions);
     this.#server = createServer({ methods: [...sds.served, ...own], log, clock });
     await this.#server.listenUnix({
       path: join(this.#folder, 'agent.sock'),
@@ -252,6 +262,13 @@ export class Lab {
       },
       stop: () => void envoy.kill('SIGKILL'),
     };
+  }
+
+  /** Returns a certificate and key of the lab's CA, for a TLS client. */
+  async credentialsOf(spiffeId: string, fault?: Fault): Promise<{ cert: string; key: string }> {
+    const svid = await (await this.#ca).issue(spiffeId, fault && { fault });
+    const key = encodePem('PRIVATE KEY', svid.privateKeyDer.reveal());
+    return { cert: certificatesToPem(svid.chainDer), key };
   }
 
   /** Resolves with the first line of an access log that has these fields. */

@@ -204,7 +204,7 @@ test('without the agent a new permissive pod serves, unless a policy selected it
   assert.deepEqual([await serves(free), await serves(selected)], [true, false]);
 
   // An agent whose table is older than the policy must not open the pod.
-  lab.isTableCurrent = false;
+  lab.tableAgeMs = 60_000;
   lab.table.change([{ key: policyKey('shop') }]);
   await lab.startAgent();
   await eventually('the other pod has grants', async () =>
@@ -219,6 +219,7 @@ test('without the agent a new permissive pod serves, unless a policy selected it
   await eventually('the policy closes the pod that was open', async () =>
     when(!(await serves(free))),
   );
+  lab.tableAgeMs = 0;
   lab.table.change([policyRow(allow('plaintext'))]);
   await eventually('the policy opens the pod that was closed', async () =>
     when(await serves(selected)),

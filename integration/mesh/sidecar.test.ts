@@ -376,7 +376,7 @@ test('a strict pod accepts plaintext only for its probes, its scrape and an excl
     await text('15021/probe/app/livenessProbe'),
     'answer to /a%20b?cost=$(POD_IP)&%REQ(x)%\n',
   );
-  assert.equal(await text('15021/application/metrics?name=up'), 'answer to /metrics?name=up\n');
+  assert.equal(await text('15021/application/metrics?name=up'), 'answer to /metrics\n');
   assert.equal(await text('9090/open'), 'answer to /open\n');
   assert.equal((await get('15021/probe/app/readinessProbe')).status, 200);
   assert.equal((await get('15021/probe/app/startupProbe')).status, 503);

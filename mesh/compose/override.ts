@@ -126,6 +126,7 @@ function podOf(replica: Replica, project: ComposeProject, options: OverrideOptio
       entrypoint: ['sigil-compose-network', 'hold', ...redirect.arguments],
       environment: {
         SIGIL_PLAINTEXT_PORTS: redirect.plaintextPorts,
+        SIGIL_PROBE_PORTS: '0',
         SIGIL_CLIENT_ADDRESS: String(redirect.keepsClientAddress),
         SIGIL_WORKLOAD: JSON.stringify(workload),
       },

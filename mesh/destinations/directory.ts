@@ -42,6 +42,10 @@ export class Directory {
     return findPeers(this.#table, namespace, address, port);
   }
 
+  hasPod(address: string): boolean {
+    return this.#table.get(podKey(address)) !== undefined;
+  }
+
   planFor(namespace: string): ServicePlan {
     const plan = this.#plans.get(namespace) ?? this.#plan(namespace);
     this.#plans.set(namespace, plan);

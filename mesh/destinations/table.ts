@@ -3,6 +3,7 @@
 // agree on it.
 import { hash } from 'node:crypto';
 import type { ResolvedPolicy } from '../policy/decision.ts';
+import { contentOf } from '../policy/digest.ts';
 
 /** An address that sidecars call with mTLS, and the SPIFFE IDs that may answer there. */
 export interface Destination {
@@ -41,6 +42,9 @@ export interface Row {
   readonly all_sidecars_marked?: boolean;
   readonly is_stale?: boolean;
 }
+
+/** Returns how long an agent's table may have been out of date: 0 while it is current, and Infinity if it never was. */
+export type TableAge = () => number;
 
 /** Returns a destination's key. It has no colon, because it also names a listener in Envoy's statistics. */
 export function destinationKey(address: string, port: number): string {
@@ -180,15 +184,7 @@ function digestOf(row: Row | undefined): bigint {
   )
     return 0n;
   const policies = [enforced?.policies ?? [], enforced?.audited ?? []].map((list) =>
-    list.map(({ name, selector, rules }) => [
-      name,
-      selector.map(({ key: label, operator, values }) => [label, operator, values]),
-      rules.map(({ callers, ports, http = [] }) => [
-        callers,
-        ports,
-        http.map((one) => [one.methods, one.path_prefix]),
-      ]),
-    ]),
+    list.map((one) => (one.generation ? [...contentOf(one), one.generation] : contentOf(one))),
   );
   const text = JSON.stringify([
     key,

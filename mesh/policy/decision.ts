@@ -11,6 +11,8 @@ export const plaintextCaller = 'plaintext';
 /** A MeshPolicy whose service accounts and namespaces are resolved to SPIFFE IDs. */
 export interface ResolvedPolicy {
   readonly name: string;
+  /** The resource's `metadata.generation`. It is 0 or absent for a policy from a file. */
+  readonly generation?: number;
   /** Empty selects every pod of the namespace. */
   readonly selector: readonly LabelRequirement[];
   readonly rules: readonly ResolvedRule[];

@@ -3,35 +3,55 @@
  * grant that is no longer active stays, retired, for as long as it carries connections and all of them are still allowed.
  * The chain of an active grant is replaced, under the name `GRANT#NUMBER`, when it carries a request that is now denied.
  */
-import { isGranted, parseCall, prefixOf } from './grants.ts';
+import { grantsFor, isGranted, parseCall, prefixOf } from './grants.ts';
 
 /** Sidecars log an open connection or request each minute. */
 const openForMs = 75_000;
 /** Longer than `openForMs`, so that one lost log line closes nothing. */
 const unusedAfterMs = 150_000;
-/** The limit per chain, and for all requests together. An evicted item returns with its next log line. */
-const maxTracked = 10_000;
+/** How much text a sidecar's open calls may take, and how much its requests: about 40,000 of each. An evicted one returns with its next log line. */
+const maxTrackedLength = 4 * 1024 * 1024;
+/** More than the policies of a namespace can need. A sidecar may claim to hold any number. */
+const maxHeldChains = 100_000;
 
-/** The time at which each call or request was last logged as open, oldest first. */
-type LastSeen = Map<string, number>;
+/** The chains of a grants listener, by name. */
+export interface Chains {
+  readonly active: readonly string[];
+  readonly retired: readonly string[];
+  /**
+   * True if each chain holds its filters, so that it needs no agent. An agent of 0.3 served that form, and a sidecar keeps
+   * it until it restarts, because a change would close its connections.
+   */
+  readonly isInline: boolean;
+}
+
+/** Returns the version of a grants listener. Envoy gives it back when it reconnects, so the agent need not remember the chains. */
+export function chainsVersion({ active, retired, isInline }: Chains): string {
+  return [isInline ? '' : 'served', ...active, '', ...retired].join('\n');
+}
+
+export function parseChainsVersion(version: string | undefined): Chains | undefined {
+  if (version === undefined) return undefined;
+  const [form, ...names] = version.split('\n', maxHeldChains);
+  const end = names.indexOf('');
+  return { active: names.slice(0, end), retired: names.slice(end + 1), isInline: form === '' };
+}
 
 export class GrantChains {
-  /** The calls of each chain. */
-  readonly #calls = new Map<string, LastSeen>();
+  /** Open connections, as `CHAIN\nCALL`. */
+  readonly #calls = new LastSeen();
   /** Websockets and other long requests, as `CALL\nMETHOD PATH`. */
-  readonly #requests: LastSeen = new Map();
+  readonly #requests = new LastSeen();
   #retiredSinceMs = new Map<string, number>();
 
   /** Records an open connection. Returns true if it is new. */
   addCall(chain: string, call: string, nowMs: number): boolean {
-    const calls = this.#calls.get(chain) ?? new Map<string, number>();
-    this.#calls.set(chain, calls);
-    return record(calls, call, nowMs);
+    return this.#calls.record(`${chain}\n${call}`, nowMs);
   }
 
   /** Records an open request. */
   addRequest(call: string, request: string, nowMs: number): void {
-    record(this.#requests, `${call}\n${request}`, nowMs);
+    this.#requests.record(`${call}\n${request}`, nowMs);
   }
 
   /** Returns the names of the chains that should replace those that the sidecar holds. */
@@ -40,18 +60,20 @@ export class GrantChains {
     grants: readonly string[],
     allows: (call: string, request: string) => boolean,
     nowMs: number,
-  ) {
+  ): Omit<Chains, 'isInline'> {
     const granted = new Set(grants);
     const callers = new Set(grants.map((grant) => parseCall(grant).caller));
-    const openCalls = (chain: string) =>
-      [...(this.#calls.get(chain) ?? [])].flatMap(([call, ms]) =>
-        nowMs - ms < openForMs ? call : [],
-      );
-    const withDeniedRequest = [...this.#takeDenied(allows, nowMs)];
+    const lastUsedMs = new Map<string, number>();
+    const withDeniedCall = new Set<string>();
+    for (const [key, seenMs] of this.#calls.times) {
+      const [chain = '', call = ''] = key.split('\n');
+      lastUsedMs.set(chain, seenMs);
+      if (nowMs - seenMs < openForMs && !isGranted(granted, call)) withDeniedCall.add(chain);
+    }
     // The log line that names the chain of a request may come later, so each chain that could carry it closes.
+    const withDeniedRequest = new Set([...this.#takeDenied(allows, nowMs)].flatMap(grantsFor));
     const mustClose = (chain: string) =>
-      openCalls(chain).some((call) => !isGranted(granted, call)) ||
-      withDeniedRequest.some((call) => call.startsWith(prefixOf(chain)));
+      withDeniedCall.has(chain) || withDeniedRequest.has(prefixOf(chain));
     const names = new Map(held.map((chain) => [prefixOf(chain), chain]));
     const active = grants.map((grant) => {
       const chain = names.get(grant) ?? grant;
@@ -64,11 +86,12 @@ export class GrantChains {
         !grant.endsWith('/') && !callers.has(parseCall(grant).caller) && !isGranted(granted, grant);
       if (granted.has(grant) || isCallerDenied || mustClose(chain)) continue;
       const sinceMs = this.#retiredSinceMs.get(chain) ?? nowMs;
-      const lastMs = [...(this.#calls.get(chain)?.values() ?? [])].at(-1) ?? -Infinity;
+      const lastMs = lastUsedMs.get(chain) ?? -Infinity;
       if (nowMs - Math.max(sinceMs, lastMs) < unusedAfterMs) retired.set(chain, sinceMs);
     }
     const kept = new Set([...active, ...retired.keys()]);
-    for (const chain of this.#calls.keys()) if (!kept.has(chain)) this.#calls.delete(chain);
+    for (const key of this.#calls.times.keys())
+      if (!kept.has(key.slice(0, key.indexOf('\n')))) this.#calls.delete(key);
     this.#retiredSinceMs = retired;
     return { active, retired: [...retired.keys()] };
   }
@@ -76,7 +99,7 @@ export class GrantChains {
   /** Forgets the open requests that are denied, and returns their calls. */
   #takeDenied(allows: (call: string, request: string) => boolean, nowMs: number): Set<string> {
     const calls = new Set<string>();
-    for (const [key, seenMs] of this.#requests) {
+    for (const [key, seenMs] of this.#requests.times) {
       const [call = '', request = ''] = key.split('\n');
       if (nowMs - seenMs >= openForMs || allows(call, request)) continue;
       calls.add(call);
@@ -86,14 +109,26 @@ export class GrantChains {
   }
 }
 
-/** Records the key and evicts old ones. Returns true if the key was not seen recently. */
-function record(lastSeen: LastSeen, key: string, nowMs: number): boolean {
-  const isNew = nowMs - (lastSeen.get(key) ?? -Infinity) >= openForMs;
-  lastSeen.delete(key);
-  lastSeen.set(key, nowMs);
-  for (const [oldest, seenMs] of lastSeen) {
-    if (nowMs - seenMs < openForMs && lastSeen.size <= maxTracked) break;
-    lastSeen.delete(oldest);
+/** The time at which each call or request was last logged as open. */
+class LastSeen {
+  /** Oldest first. */
+  readonly times = new Map<string, number>();
+  #length = 0;
+
+  /** Records the key and evicts old ones. Returns true if the key was not seen recently. */
+  record(key: string, nowMs: number): boolean {
+    const isNew = nowMs - (this.times.get(key) ?? -Infinity) >= openForMs;
+    this.delete(key);
+    this.times.set(key, nowMs);
+    this.#length += key.length;
+    for (const [oldest, seenMs] of this.times) {
+      if (nowMs - seenMs < unusedAfterMs && this.#length <= maxTrackedLength) break;
+      this.delete(oldest);
+    }
+    return isNew;
   }
-  return isNew;
+
+  delete(key: string): void {
+    if (this.times.delete(key)) this.#length -= key.length;
+  }
 }

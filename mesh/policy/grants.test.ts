@@ -6,7 +6,14 @@ import { grantsListener } from '../sidecar/grants-listener.ts';
 import { listenerResource, versionOf } from '../xds/resources.ts';
 import type { ResolvedPolicy } from './decision.ts';
 import { GrantChains } from './grant-chains.ts';
-import { grantsOf, isGranted, prefixOf, refusedCaller, unrestrictedGrants } from './grants.ts';
+import {
+  commonGrants,
+  grantsOf,
+  isGranted,
+  prefixOf,
+  refusedCaller,
+  unrestrictedGrants,
+} from './grants.ts';
 
 const [web, other] = [idOf('web'), idOf('other')];
 
@@ -138,8 +145,25 @@ test('GrantChains replaces an active chain once when it carries a request that i
 });
 
 test('grantsListener keeps its encoding across versions, so that an upgrade closes no connection', () => {
-  const bytes = listenerResource('', () =>
-    grantsListener('grants', [`${web} 80;`], ['spiffe://']),
-  ).encode();
-  assert.equal(versionOf([...bytes]), '0ZXb6UgtOLQwrTzc');
+  const digests = [true, false].map((isInline) => {
+    const chains = { active: [`${web} 80;`], retired: ['spiffe://'], isInline };
+    return versionOf([...listenerResource('', () => grantsListener('grants', chains)).encode()]);
+  });
+  assert.deepEqual(digests, ['0ZXb6UgtOLQwrTzc', 'cZKnuqp2MBQAbhvQ']);
+});
+
+test('commonGrants allows exactly the calls that both of two random lists of grants allow', () => {
+  const below = seededRandom(2);
+  const callers = [web, `${web}hook`, 'spiffe://far.test/web', 'plaintext'];
+  const calls = callers.flatMap((caller) => [`${caller} 80;`, `${caller} 8080;`]);
+  const all = [...calls, ...callers.map((one) => `${one} `), 'spiffe://', 'spiffe://example.test/'];
+  const allowed = (grants: readonly string[]) =>
+    calls.filter((call) => grants.some((grant) => call.startsWith(grant)));
+  for (let round = 0; round < 500; round++) {
+    const [wanted, held] = [all.filter(() => below(4) === 0), all.filter(() => below(4) === 0)];
+    const common = commonGrants(wanted, held);
+    const expected = allowed(wanted).filter((call) => allowed(held).includes(call));
+    assert.deepEqual([allowed(common), new Set(common).size], [expected, common.length]);
+    assert.deepEqual(commonGrants(wanted, [...wanted, ...held]), wanted);
+  }
 });

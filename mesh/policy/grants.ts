@@ -52,11 +52,28 @@ export function parseCall(call: string): { readonly caller: string; readonly por
 
 /** Returns true if one of the grants allows the call. */
 export function isGranted(grants: ReadonlySet<string>, call: string): boolean {
+  return grantsFor(call).some((grant) => grants.has(grant));
+}
+
+/** Returns each grant that would allow the call: for its port, for its caller, for the caller's trust domain, and for any identity. */
+export function grantsFor(call: string): string[] {
   const { caller } = parseCall(call);
+  if (!caller.startsWith(anyIdentity)) return [call, `${caller} `];
   const domain = caller.slice(0, caller.indexOf('/', anyIdentity.length) + 1);
-  return (
-    grants.has(call) ||
-    grants.has(`${caller} `) ||
-    (caller.startsWith(anyIdentity) && (grants.has(anyIdentity) || grants.has(domain)))
-  );
+  return [call, `${caller} `, domain, anyIdentity];
+}
+
+/** Returns grants that allow exactly the calls which both lists allow. If `held` allows all that `wanted` does, that is `wanted`. */
+export function commonGrants(wanted: readonly string[], held: readonly string[]): string[] {
+  const [wantedSet, heldSet] = [new Set(wanted), new Set(held)];
+  const kept = wanted.filter((grant) => covers(heldSet, grant));
+  const keptSet = new Set(kept);
+  return [...kept, ...held.filter((grant) => covers(wantedSet, grant) && !covers(keptSet, grant))];
+}
+
+/** Returns true if the grants allow every call that `grant` allows. */
+function covers(grants: ReadonlySet<string>, grant: string): boolean {
+  // A grant without a space stands for a whole trust domain, or for all of them.
+  if (!grant.includes(' ')) return grants.has(grant) || grants.has(anyIdentity);
+  return isGranted(grants, grant);
 }

@@ -14,6 +14,7 @@ export const policyApiVersion = `${policyGroup}/v1alpha1`;
 export interface MeshPolicy {
   readonly namespace: string;
   readonly name: string;
+  readonly generation: number;
   /** False only for `mode: Audit`. */
   readonly isEnforcing: boolean;
   readonly selector: readonly LabelRequirement[];
@@ -78,6 +79,7 @@ export function readPolicy({ metadata, spec = {} }: KubeObject): MeshPolicy {
   return {
     namespace: metadata.namespace ?? '',
     name: metadata.name,
+    generation: metadata.generation ?? 0,
     isEnforcing: spec['mode'] !== 'Audit',
     selector: selector === undefined ? [] : requirementsOf(selector),
     rules,

@@ -1,5 +1,6 @@
 /** Builds the internal listener that enforces a pod's policies. It is the only way from a caller to the application. */
 import type { EnvoyMessage } from '../../envoy/messages.ts';
+import type { Chains } from '../policy/grant-chains.ts';
 import { prefixOf } from '../policy/grants.ts';
 import { callTags, stateKeys } from './call-state.ts';
 import { matchInput, useChain } from './chain-matcher.ts';
@@ -9,6 +10,8 @@ import {
   logIfFlagged,
   originalDestination,
   readState,
+  servedFilter,
+  setListenerState,
   setState,
   tcpProxy,
   useCluster,
@@ -23,20 +26,17 @@ import { sidecar } from './sidecar.ts';
  * Envoy closes the connections of a chain that is removed or whose bytes change, and all connections if anything but
  * chains and matcher changes. So later versions of Sigil must serve the same bytes.
  */
-export function grantsListener(
-  name: string,
-  active: readonly string[],
-  retired: readonly string[] = [],
-): EnvoyMessage {
+export function grantsListener(name: string, { active, retired, isInline }: Chains): EnvoyMessage {
   // Envoy refuses an empty map, so it always has the prefix `nobody`. No call starts with that, and its chain has no filters.
   const actions = ['nobody', ...active].map((grant) => [prefixOf(grant), useChain(grant)] as const);
-  const chains = [...active, ...retired].map((grant) => ({ name: grant, filters: toApplication }));
+  const filters = isInline ? [setState([cluster]), applicationProxy] : [servedProxy];
+  const chains = [...active, ...retired].map((grant) => ({ name: grant, filters }));
   return {
     name,
     stat_prefix: name,
     internal_listener: {},
     per_connection_buffer_limit_bytes: bufferBytes,
-    listener_filters: [originalDestination],
+    listener_filters: [originalDestination, ...(isInline ? [] : [setListenerState([cluster])])],
     filter_chain_matcher: {
       matcher_tree: {
         input: matchInput('FilterStateInput', { key: stateKeys.call }),
@@ -51,10 +51,16 @@ export function grantsListener(
 
 const tags = { custom_tags: [...callTags, { tag: 'grant', value: '%FILTER_CHAIN_NAME%' }] };
 
-const toApplication = [
-  setState([useCluster(readState(stateKeys.cluster))]),
-  tcpProxy(sidecar.clusters.application, 'application', {
-    access_log: [accessLog(sidecar.logs.inbound, whileOpen.filter, tags)],
-    ...whileOpen.options,
-  }),
-];
+const cluster = useCluster(readState(stateKeys.cluster));
+
+/** The filter of every grant's chain. It connects to the application, and reports the connection. */
+export const applicationProxy = tcpProxy(sidecar.clusters.application, 'application', {
+  access_log: [accessLog(sidecar.logs.inbound, whileOpen.filter, tags)],
+  ...whileOpen.options,
+});
+
+/**
+ * Stands for `applicationProxy`, which the agent serves once for all chains. At each change Envoy hashes and compares every
+ * chain, and that takes over ten times as long if each holds the whole filter.
+ */
+const servedProxy = servedFilter(sidecar.filters.application, '0s', applicationProxy);

@@ -10,6 +10,7 @@ import {
   logIfFlagged,
   originalDestination,
   servedFilter,
+  setListenerState,
   stateValue,
   useCluster,
 } from './parts.ts';
@@ -50,9 +51,7 @@ export function enforcementFilter(listener: 'grants' | 'unrestricted'): EnvoyMes
     useCluster(sidecar.unrestricted),
     stateValue(stateKeys.isUnrestricted, 'true'),
   ];
-  return extension('filters.listener.set_filter_state', 'Config', {
-    on_accept: listener === 'unrestricted' ? admitEveryone : [],
-  });
+  return setListenerState(listener === 'unrestricted' ? admitEveryone : []);
 }
 
 /** Selects the connections that reach no chain, or whose mTLS handshake fails. */

@@ -1,6 +1,7 @@
 /** Attaches the scripts of the folder `lua` to the routes of the status listener. Each script says what it does. */
 import { readFileSync } from 'node:fs';
 import { typedConfig, type EnvoyMessage } from '../../envoy/messages.ts';
+import { grpc } from '../../proto/gen/grpc-health.js';
 import { extension, setHeader } from './parts.ts';
 
 export interface HttpProbe {
@@ -10,14 +11,19 @@ export interface HttpProbe {
   /** The headers that the probe sets itself, by lower-case name. Repeated values are joined by commas. */
   readonly ownHeaders: ReadonlyMap<string, string>;
   readonly isHook?: boolean;
+  readonly isScrape?: boolean;
 }
 
 type ScriptName = 'metrics' | 'probe';
 
-/** Returns the filter that holds these scripts. It runs only the script that a route names. */
-export function luaFilter(names: readonly ScriptName[]): EnvoyMessage {
+/** Returns the filters that hold these scripts. They run only the script that a route names. */
+export function luaFilters(names: readonly ScriptName[]): EnvoyMessage[] {
   const sources = names.map((name) => [name, { inline_string: readScript(name) }] as const);
-  return extension('filters.http.lua', 'Lua', { source_codes: Object.fromEntries(sources) });
+  return [
+    // `probe.lua` waits for the whole body, and anybody can send one.
+    extension('filters.http.buffer', 'Buffer', { max_request_bytes: 4_096 }),
+    extension('filters.http.lua', 'Lua', { source_codes: Object.fromEntries(sources) }),
+  ];
 }
 
 /** Returns the fields that run `metrics.lua` on a route. */
@@ -26,16 +32,21 @@ export function metricsScriptRoute(): EnvoyMessage {
   return { ...runScript('metrics'), request_headers_to_remove: ['accept'] };
 }
 
-/** Returns the fields that run `probe.lua` on the route of a probe or hook. */
-export function probeScriptRoute(probe: HttpProbe, cluster: string): EnvoyMessage {
+/** Returns the fields that run `probe.lua` on the route of an HTTP probe, a hook or the scrape. */
+export function httpScriptRoute(probe: HttpProbe, cluster: string): EnvoyMessage {
   const { port, path, usesTls = false, isHook = false } = probe;
-  // The headers that may pass, each with its expected value, or with true if any value will do.
-  const headers = new Map<string, string | true>(kubeletHeaders.map((name) => [name, true]));
-  for (const [name, value] of probe.ownHeaders)
-    headers.set(name === 'host' ? ':authority' : name, value);
-  const scheme = usesTls ? 'https' : 'http';
-  const route = runScript('probe', {
-    probe: { cluster, scheme, port, path, headers: Object.fromEntries(headers) },
+  // A scrape's redirect is not followed.
+  if (probe.isScrape) return probeScript({ patterns: scraperHeaders });
+  const declared = probe.ownHeaders
+    .entries()
+    .map(([name, value]) => [name === 'host' ? ':authority' : name, value] as const);
+  const route = probeScript({
+    patterns: kubeletHeaders,
+    declared: Object.fromEntries(declared),
+    cluster,
+    scheme: usesTls ? 'https' : 'http',
+    port,
+    path,
   });
   // The script fails a hook that the application did not answer. An HTTPS hook is left to pass, because the kubelet
   // would try it again in plaintext, and might succeed.
@@ -43,7 +54,46 @@ export function probeScriptRoute(probe: HttpProbe, cluster: string): EnvoyMessag
   return { ...route, response_headers_to_add: [setHeader('sigil-flags', '%RESPONSE_FLAGS%')] };
 }
 
-const kubeletHeaders = ['user-agent', 'accept', 'accept-encoding'];
+/** Returns the fields that run `probe.lua` on the route of gRPC probes, which may ask only for these services. */
+export function grpcScriptRoute(services: readonly string[]): EnvoyMessage {
+  return probeScript({ patterns: grpcHeaders }, services.map(healthCheckBody));
+}
+
+/** Returns a `grpc.health.v1.HealthCheckRequest` in gRPC's framing: a flag for compression, the length, and the message. */
+function healthCheckBody(service: string): Buffer {
+  const message = grpc.health.v1.HealthCheckRequest.encode(service ? { service } : {}).finish();
+  const prefix = Buffer.alloc(5);
+  prefix.writeUInt32BE(message.length, 1);
+  return Buffer.concat([prefix, message]);
+}
+
+// The headers that may pass although the pod did not declare them, each with a Lua pattern for its value.
+const kubeletHeaders = {
+  'user-agent': '^kube%-%l+/[%w.+-]+$',
+  accept: '^%*/%*$',
+  'accept-encoding': '^gzip$',
+};
+const grpcHeaders = {
+  'user-agent': '^kube%-probe/[%w.+-]+ grpc%-go/[%w.-]+$',
+  'content-type': '^application/grpc$',
+  te: '^trailers$',
+  'grpc-timeout': '^%d+%a$',
+};
+/** Scrapers differ, negotiate the format, and may have to sign in. */
+const words = '^[%w /.,;=*+_~()-]+$';
+const scraperHeaders = {
+  'user-agent': words,
+  accept: words,
+  'accept-encoding': words,
+  authorization: words,
+  'x-prometheus-scrape-timeout-seconds': '^[%d.]+$',
+};
+
+function probeScript(fields: EnvoyMessage, bodies: readonly Buffer[] = [Buffer.of()]) {
+  const allowed = bodies.map((body) => [`body ${body.toString('hex')}`, true] as const);
+  const probe = { declared: {}, bodies: Object.fromEntries(allowed), ...fields };
+  return runScript('probe', { probe });
+}
 
 function runScript(name: ScriptName, context?: EnvoyMessage): EnvoyMessage {
   const type = 'envoy.extensions.filters.http.lua.v3.LuaPerRoute';

@@ -98,6 +98,11 @@ export function setState(
   return extension('filters.network.set_filter_state', 'Config', { [when]: values });
 }
 
+/** Like `setState`, for a listener filter, which runs before a chain is chosen. */
+export function setListenerState(values: readonly EnvoyMessage[]): EnvoyMessage {
+  return extension('filters.listener.set_filter_state', 'Config', { on_accept: values });
+}
+
 /** Returns the value that overrides the cluster of the TCP proxy that follows. */
 export function useCluster(format: string): EnvoyMessage {
   return stateValue('envoy.tcp_proxy.cluster', format);

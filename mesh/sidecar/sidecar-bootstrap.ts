@@ -16,7 +16,7 @@ import { inboundListener } from './inbound-listener.ts';
 import { outboundListener } from './outbound-listener.ts';
 import { extension, fromAgent, speaksHttp2, staticCluster, unlimited } from './parts.ts';
 import { sidecar, type MeshMode } from './sidecar.ts';
-import { adminAddress, statusResources, type ProbeRoute } from './status-listeners.ts';
+import { admin, statusResources, type ProbeRoute } from './status-listeners.ts';
 
 export interface SidecarOptions extends Omit<InboundOptions, 'fetchTimeout'> {
   readonly mode: MeshMode;
@@ -31,7 +31,7 @@ export function sidecarBootstrap(options: SidecarOptions): EnvoyMessage {
   const served = fromAgent('DELTA_GRPC', fetchTimeout);
   return {
     node: { metadata: nodeMetadata(options, fetchTimeout) },
-    admin: { address: adminAddress },
+    admin,
     stats_flush_on_admin: true,
     deferred_stat_options: { enable_deferred_creation_stats: true },
     overload_manager: { resource_monitors: [noConnectionLimit] },
@@ -85,7 +85,8 @@ function staticResources(options: SidecarOptions, fetchTimeout: string): EnvoyMe
   // sent its grants, it uses these. Any other pod lacks this listener, and admits nobody without the agent.
   if (!options.waitsForPolicy) {
     const ownDomain = options.isFederated ? options.trustDomain : undefined;
-    listeners.push(grantsListener(sidecar.unrestricted, unrestrictedGrants(ownDomain)));
+    const chains = { active: unrestrictedGrants(ownDomain), retired: [], isInline: true };
+    listeners.push(grantsListener(sidecar.unrestricted, chains));
     clusters.push(internalCluster(sidecar.unrestricted));
   }
   return { listeners, clusters };

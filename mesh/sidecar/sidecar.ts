@@ -35,6 +35,7 @@ export const sidecar = {
     enforcement: 'enforcement',
     inspection: 'inspection',
     httpPolicy: 'http_policy',
+    application: 'application',
   },
   logs: {
     inbound: 'in',

@@ -1,6 +1,12 @@
 /** Builds what a sidecar serves without mTLS. The kubelet and Prometheus have no identity, so they ask the sidecar instead of the application. */
 import { socketAddress, type EnvoyMessage } from '../../envoy/messages.ts';
-import { luaFilter, metricsScriptRoute, probeScriptRoute, type HttpProbe } from './lua-routes.ts';
+import {
+  grpcScriptRoute,
+  httpScriptRoute,
+  luaFilters,
+  metricsScriptRoute,
+  type HttpProbe,
+} from './lua-routes.ts';
 import {
   celFormat,
   extension,
@@ -13,13 +19,23 @@ import { sidecar } from './sidecar.ts';
 
 /** One plaintext request that the sidecar passes to the application: a probe, a hook or a scrape. `at` is where it arrives. */
 export type ProbeRoute = { readonly port: number; readonly usesTls?: boolean } & (
-  | (HttpProbe & { readonly kind: 'http'; readonly at: string; readonly isScrape?: true })
+  | (HttpProbe & { readonly kind: 'http'; readonly at: string })
   | { readonly kind: 'tcp'; readonly at: string; readonly periodSeconds: number }
-  | { readonly kind: 'grpc'; readonly at: number }
+  | { readonly kind: 'grpc'; readonly at: number; readonly services: readonly string[] }
 );
 
 /** An abstract Unix socket. It belongs to the pod's network namespace, so it needs no volume. */
-export const adminAddress = { pipe: { path: '@sigil-proxy' } };
+const adminAddress = { pipe: { path: '@sigil-proxy' } };
+const metricsPath = '/stats/prometheus?usedonly';
+
+/**
+ * Envoy's admin interface. Every process of the pod can reach it, so it has only two pages that change nothing: the
+ * metrics, and the certificates in use, without their keys.
+ */
+export const admin = {
+  address: adminAddress,
+  allow_paths: [{ exact: metricsPath }, { exact: '/config_dump?resource=dynamic_active_secrets' }],
+};
 
 /** Returns the listeners and clusters that a sidecar serves without mTLS: `/ready`, its `/metrics`, and each probe. */
 export function statusResources(
@@ -29,13 +45,13 @@ export function statusResources(
 ) {
   const clusters = [staticCluster('admin', adminAddress)];
   const listeners: EnvoyMessage[] = [];
-  const hasHttpProbe = probes.some((probe) => probe.kind === 'http' && !probe.isScrape);
-  const filters = [luaFilter(hasHttpProbe ? ['metrics', 'probe'] : ['metrics'])];
+  const hasHttpProbe = probes.some((probe) => probe.kind === 'http');
+  const filters = luaFilters(hasHttpProbe ? ['metrics', 'probe'] : ['metrics']);
   const routes: EnvoyMessage[] = [
     { match: { path: '/ready' }, direct_response: { status: 200 } },
     {
-      match: matchGet('/metrics'),
-      route: { cluster: 'admin', prefix_rewrite: '/stats/prometheus?usedonly', timeout: '0s' },
+      match: matchRequest('GET', '/metrics'),
+      route: { cluster: 'admin', prefix_rewrite: metricsPath, timeout: '0s' },
       ...metricsScriptRoute(),
     },
   ];
@@ -46,11 +62,10 @@ export function statusResources(
       staticCluster(cluster, socketAddress(podAddress, probe.port), clusterFields(probe)),
     );
     if (probe.kind === 'grpc') {
-      const route = {
-        match: { path: '/grpc.health.v1.Health/Check' },
-        route: { cluster, timeout: '0s' },
-      };
-      listeners.push(httpListener(cluster, listenOn(probe.at, hasIpv6), [route], []));
+      const address = listenOn(probe.at, hasIpv6);
+      listeners.push(
+        httpListener(cluster, address, [grpcRoute(probe, cluster)], luaFilters(['probe'])),
+      );
     } else if (probe.kind === 'tcp') {
       filters.push(
         extension('filters.http.health_check', 'HealthCheck', {
@@ -114,20 +129,30 @@ const kubeletTls = extension('transport_sockets.tls', 'UpstreamTlsContext', {
 });
 
 function httpRoute(probe: ProbeRoute & { readonly kind: 'http' }, cluster: string): EnvoyMessage {
-  const { ownHeaders, isScrape } = probe;
-  const route = {
-    match: matchGet(probe.at, isScrape),
+  const { at, path, port, ownHeaders } = probe;
+  return {
+    // A scraper may add a query. The application gets the declared path and query in place of both.
+    match: probe.isScrape
+      ? { path: at, headers: [header(':method', 'GET')] }
+      : matchRequest('GET', at),
     route: {
       cluster,
-      prefix_rewrite: probe.path,
+      prefix_rewrite: path,
       timeout: '0s',
-      host_rewrite: ownHeaders.has('host') ? undefined : podAuthority(probe.port),
+      host_rewrite: ownHeaders.has('host') ? undefined : podAuthority(port),
     },
     request_headers_to_remove: ownHeaders.has('x-forwarded-proto') ? [] : ['x-forwarded-proto'],
+    ...httpScriptRoute(probe, cluster),
   };
-  // A redirect would lead a scraper to a path that has no route here.
-  if (isScrape) return { ...route, response_headers_to_remove: ['location'] };
-  return { ...route, ...probeScriptRoute(probe, cluster) };
+}
+
+function grpcRoute(probe: ProbeRoute & { readonly kind: 'grpc' }, cluster: string): EnvoyMessage {
+  return {
+    match: matchRequest('POST', '/grpc.health.v1.Health/Check'),
+    route: { cluster, timeout: '0s', host_rewrite: podAuthority(probe.port) },
+    request_headers_to_remove: ['x-forwarded-proto'],
+    ...grpcScriptRoute(probe.services),
+  };
 }
 
 /** Returns the format of the Host header that the kubelet would send: the address that it dialled, with the probed port. */
@@ -137,11 +162,9 @@ function podAuthority(port: number): string {
   return `${ifIpv6('[')}%DOWNSTREAM_LOCAL_ADDRESS_WITHOUT_PORT%${ifIpv6(']')}:${port}`;
 }
 
-function matchGet(path: string, allowsQuery = false): EnvoyMessage {
-  const headers = [header(':method', 'GET')];
-  // `path` ignores the query, but the header `:path` includes it.
-  if (!allowsQuery) headers.push(header(':path', path));
-  return { path, headers };
+/** Matches exactly this request. `path` alone would ignore a query, which the header `:path` includes. */
+function matchRequest(method: string, path: string): EnvoyMessage {
+  return { path, headers: [header(':method', method), header(':path', path)] };
 }
 
 function header(name: string, exact: string): EnvoyMessage {

@@ -10,6 +10,7 @@ export const socketFolder = '/run/sigil';
 interface RedirectOptions {
   readonly args: readonly string[];
   readonly plaintextPorts: string;
+  readonly probePorts: string;
   readonly keepsClientAddress: boolean;
 }
 
@@ -31,6 +32,7 @@ export function redirectContainer(
     args: redirect.args,
     env: [
       { name: 'SIGIL_PLAINTEXT_PORTS', value: redirect.plaintextPorts },
+      { name: 'SIGIL_PROBE_PORTS', value: redirect.probePorts },
       ...(redirect.keepsClientAddress ? [fromPod('SIGIL_POD_IPS', 'status.podIPs')] : []),
     ],
     securityContext,

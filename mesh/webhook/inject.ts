@@ -129,6 +129,7 @@ function injectSidecar(
     args: redirectArguments(options, probes.portsToExclude),
     // No connection has port 0, and Kubernetes drops an empty value.
     plaintextPorts: portsText(plaintextPorts) || '0',
+    probePorts: portsText(probes.grpcPorts) || '0',
     keepsClientAddress: options['sigil/client-address'] === 'true',
   };
   const envoy = {
@@ -177,6 +178,7 @@ function injectSidecar(
       ...annotations,
       [cniAnnotations.redirect]: forCni(redirect.args.join(' ')),
       [cniAnnotations.plaintextPorts]: forCni(redirect.plaintextPorts),
+      [cniAnnotations.probePorts]: forCni(redirect.probePorts),
       [cniAnnotations.clientAddress]: forCni(redirect.keepsClientAddress ? undefined : 'false'),
     },
     '/spec/volumes': [...volumes.filter(({ name }) => name !== socketVolumeName), socket],

@@ -8,6 +8,7 @@ import { meshLabel, scopeAnnotation, scopePattern } from './pod-spec.ts';
 export const cniAnnotations = {
   redirect: 'sigil/redirect',
   plaintextPorts: 'mesh.sigil/plaintext-ports',
+  probePorts: 'mesh.sigil/probe-ports',
   clientAddress: 'mesh.sigil/client-address',
 } as const;
 

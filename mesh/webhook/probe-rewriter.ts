@@ -19,7 +19,9 @@ type Handler = Readonly<
         })
       | undefined;
     tcpSocket: Target | undefined;
-    grpc: (Target & { readonly mode?: string | undefined }) | undefined;
+    grpc:
+      | (Target & { readonly mode?: string | undefined; readonly service?: string | null })
+      | undefined;
     periodSeconds: number;
   }>
 >;
@@ -49,23 +51,26 @@ export class ProbeRewriter {
     this.#earlier = earlier;
   }
 
+  /** The sidecar's ports on which it serves gRPC probes. */
+  get grpcPorts(): PortRange[] {
+    return this.routes.flatMap(({ kind, at }): PortRange[] => (kind === 'grpc' ? [[at, at]] : []));
+  }
+
   /** The ports that the probes use and that the rules would redirect. */
   get portsToExclude(): PortRange[] {
-    return this.routes.flatMap(({ kind, at }): PortRange[] =>
-      kind === 'grpc' && !isSidecarPort(at) ? [[at, at]] : [],
-    );
+    return this.grpcPorts.filter(([port]) => !isSidecarPort(port));
   }
 
   forContainer(container: Container): Container {
     const rewrite = <T extends Readonly<Record<string, unknown>>>(
-      holder: T,
+      owner: T,
       names: readonly string[],
     ): T => ({
-      ...holder,
+      ...owner,
       ...Object.fromEntries(
         names
-          .filter((name) => holder[name])
-          .map((name) => [name, this.#forHandler(container, name, holder[name] as Handler)]),
+          .filter((name) => owner[name])
+          .map((name) => [name, this.#forHandler(container, name, owner[name] as Handler)]),
       ),
     });
     const hooks = container['lifecycle'] as Record<string, unknown> | undefined;
@@ -92,7 +97,7 @@ export class ProbeRewriter {
       kind: 'http',
       at,
       port: Number(port),
-      path: requestPath(path),
+      path: requestPath(withParameters(path, annotations)),
       ownHeaders: new Map(),
       isScrape: true,
     });
@@ -114,7 +119,7 @@ export class ProbeRewriter {
       Number(target.port);
     if (!this.#isRedirected(port)) return handler;
     if (grpc !== undefined) {
-      const at = this.#grpcRoute(port, grpc.mode === 'TLS');
+      const at = this.#grpcRoute(port, grpc.mode === 'TLS', grpc.service ?? '');
       if (at === undefined) return handler;
       this.originals[key] = { grpc };
       return { ...handler, grpc: { ...grpc, port: at, mode: undefined } };
@@ -147,7 +152,7 @@ export class ProbeRewriter {
   }
 
   /** A gRPC probe has no path to route by, so each probed port gets its own port on the sidecar. */
-  #grpcRoute(port: number, usesTls: boolean): number | undefined {
+  #grpcRoute(port: number, usesTls: boolean, service: string): number | undefined {
     const routes = this.routes.filter((route) => route.kind === 'grpc');
     const known = routes.find((route) => route.port === port && route.usesTls === usesTls);
     const at = known?.at ?? grpcPorts[routes.length];
@@ -157,7 +162,13 @@ export class ProbeRewriter {
       );
       return undefined;
     }
-    if (known === undefined) this.routes.push({ kind: 'grpc', at, port, usesTls });
+    if (known === undefined)
+      this.routes.push({ kind: 'grpc', at, port, usesTls, services: [service] });
+    else
+      this.routes[this.routes.indexOf(known)] = {
+        ...known,
+        services: [...known.services, service],
+      };
     return at;
   }
 
@@ -170,6 +181,16 @@ export class ProbeRewriter {
       !hasPort(this.#excluded, port)
     );
   }
+}
+
+/** Adds the query that the annotations `prometheus.io/param_NAME` declare, as the usual configuration of Prometheus does. */
+function withParameters(path: string, annotations: Labels): string {
+  const query = new URLSearchParams();
+  for (const [key, value] of Object.entries(annotations)) {
+    const name = /^prometheus\.io\/param[-_.](.+)/.exec(key)?.[1];
+    if (name !== undefined) query.append(name.replaceAll(/\W/g, '_'), value);
+  }
+  return query.size === 0 ? path : `${path}${path.includes('?') ? '&' : '?'}${query.toString()}`;
 }
 
 /** Returns the path and query, percent-encoded and with a leading slash. */

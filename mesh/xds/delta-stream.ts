@@ -12,6 +12,8 @@ export interface DeltaSource {
   readonly typeUrl: string;
   /** Called for each request of the stream, including the first. */
   onRequest?(request: DeltaRequest): void;
+  /** Called before each response, with the nonce that Envoy's answer will carry. */
+  onResponse?(nonce: string): void;
   /** Returns what Envoy should hold, given the versions that it holds; undefined while there is no answer yet. */
   desired(held: ReadonlyMap<string, string>): DesiredResources | undefined;
 }
@@ -30,7 +32,8 @@ export async function serveDelta(
   alarm: Alarm,
   signal: AbortSignal,
 ): Promise<never> {
-  const held = new Map(first.initial_resource_versions.map(({ key, value }) => [key, value]));
+  const claimed = first.initial_resource_versions.slice(0, maxResources);
+  const held = new Map(claimed.map(({ key, value }) => [key, value]));
   for (let responses = 0; ;) {
     const desired = source.desired(held);
     if (desired !== undefined) {
@@ -46,7 +49,9 @@ export async function serveDelta(
         const encoded = changed.map(([name, resource]) =>
           encodeResource(name, resource, source.typeUrl),
         );
-        await stream.send(deltaResponse(source.typeUrl, String(++responses), encoded, removed));
+        const nonce = String(++responses);
+        source.onResponse?.(nonce);
+        await stream.send(deltaResponse(source.typeUrl, nonce, encoded, removed));
       }
     }
     await alarm.wait(
@@ -81,5 +86,7 @@ function encodeResource(name: string, resource: Resource, typeUrl: string): Uint
   }).finish();
 }
 
+/** The most resources on one stream. It protects the agent from a sidecar that asks for every address, or claims to hold them. */
+export const maxResources = 30_000;
 const undecidedRecheckMs = 1_000;
 const foreverMs = 2 ** 40;

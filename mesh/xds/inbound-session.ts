@@ -1,92 +1,99 @@
-/** Serves one sidecar's inbound configuration: the grants of its pod, and whether to wait for unmarked mTLS. */
+/**
+ * Serves one sidecar's inbound configuration: the grants of its pod, its HTTP rules, and whether to wait for unmarked mTLS.
+ * It also knows which policies the sidecar has accepted.
+ *
+ * Nothing old may widen access, so the age of the agent's table decides what is served:
+ *
+ * - A current table is served as it is.
+ * - A table that was current earlier may lack a newer policy. It can narrow what a sidecar holds, but not widen it.
+ * - A table that was never current came from a server that had lost the cluster. It may be older than what the sidecar
+ *   holds, or held before a restart, so nothing is served from it.
+ */
 import type { Clock } from '../../common/clock/clock.ts';
 import type { Labels } from '../../common/kube/kube-object.ts';
-import type { EnvoyMessage } from '../../envoy/messages.ts';
-import { markedKey, policyKey, type Table } from '../destinations/table.ts';
+import { markedKey, policyKey, type Table, type TableAge } from '../destinations/table.ts';
 import { ruleAllows, selectPolicies, type ResolvedPolicy } from '../policy/decision.ts';
-import { GrantChains } from '../policy/grant-chains.ts';
-import { grantsOf, parseCall } from '../policy/grants.ts';
-import { grantsListener } from '../sidecar/grants-listener.ts';
+import { digestOfPolicies } from '../policy/digest.ts';
+import { chainsVersion, GrantChains, parseChainsVersion } from '../policy/grant-chains.ts';
+import { commonGrants, grantsOf, parseCall, prefixOf } from '../policy/grants.ts';
+import { applicationProxy, grantsListener } from '../sidecar/grants-listener.ts';
 import { enforcementFilter, tlsInspector } from '../sidecar/inbound-listener.ts';
 import { originalDestination } from '../sidecar/parts.ts';
 import { requestPolicy } from '../sidecar/request-policy.ts';
 import { sidecar } from '../sidecar/sidecar.ts';
-import type { DeltaRequest, DeltaSource } from './delta-stream.ts';
-import { filterResource, listenerResource, typeUrls } from './resources.ts';
+import { Delivery } from './delivery.ts';
+import type { DeltaSource } from './delta-stream.ts';
+import { filterResource, listenerResource, typeUrls, versionOf } from './resources.ts';
+import type { InboundTraits } from './sidecar-node.ts';
 
-export interface PolicyTarget {
-  readonly httpPorts: readonly number[];
+export interface PolicyTarget extends InboundTraits {
   /** The pod's trust domain, if its sidecar also verifies callers of others. */
   readonly ownDomain: string | undefined;
   /** Returns the pod's current labels. */
   readonly labels: () => Labels;
-  /** True while the pod should have a policy that the table may not have yet. */
-  readonly mayLackPolicy: () => boolean;
 }
 
+export interface InboundDeps {
+  readonly table: Table;
+  readonly tableAgeMs: TableAge;
+  readonly clock: Clock;
+  /** Called when what a sidecar has accepted or rejected may have changed. */
+  readonly onStateChange: () => void;
+}
+
+type Part = 'grants' | 'application' | 'httpPolicy' | 'enforcement';
+
 const retiredRecheckMs = 30_000;
+const outdatedRecheckMs = 1_000;
+/** Starts the version of an HTTP filter that enforces no policy. */
+const unenforcedPrefix = 'unenforced ';
 
 export class InboundSession {
   readonly #namespace: string;
-  readonly #table: Table;
-  readonly #clock: Clock;
+  readonly #deps: InboundDeps;
   readonly #wake: () => void;
   readonly #chains = new GrantChains();
+  readonly #deliveries = new Map<Part, Delivery>();
+  #target: PolicyTarget | undefined;
   #policies: readonly ResolvedPolicy[] = [];
   #active: ReadonlySet<string> = new Set();
   #retired: ReadonlySet<string> = new Set();
   #hasGrants = false;
+  /** True if the grants listener does not work before the sidecar has the filter `application`. */
+  #needsProxy = false;
 
-  constructor(namespace: string, table: Table, clock: Clock, wake: () => void) {
+  constructor(namespace: string, deps: InboundDeps, wake: () => void) {
     this.#namespace = namespace;
-    this.#table = table;
-    this.#clock = clock;
+    this.#deps = deps;
     this.#wake = wake;
+  }
+
+  /** The digest of the enforcing policies that are in effect in the sidecar; empty while any part of them is on its way. */
+  get acceptedPolicies(): string {
+    const accepted = (part: Part) => this.#deliveries.get(part)?.accepted;
+    const digest = accepted('grants') ?? '';
+    if (!this.#areGrantsInUse) return '';
+    if (this.#target?.httpPorts.length && accepted('httpPolicy') !== digest) return '';
+    if (this.#target?.isInjected && accepted('enforcement') === undefined) return '';
+    return digest;
+  }
+
+  /** Why Envoy rejected a part of this configuration; empty if it did not. */
+  get rejection(): string {
+    return this.#deliveries.values().find(({ rejection }) => rejection !== '')?.rejection ?? '';
   }
 
   /** Records a connection that the sidecar logged as open. */
   addOpenCall(chain: string, call: string): void {
     const isRetired = this.#retired.has(chain);
     if (!isRetired && !this.#active.has(chain)) return;
-    if (this.#chains.addCall(chain, call, this.#clock.monotonic()) && isRetired) this.#wake();
+    if (this.#chains.addCall(chain, call, this.#deps.clock.monotonic()) && isRetired) this.#wake();
   }
 
   /** Records a websocket or another long request that the sidecar logged as open. */
   addOpenRequest(call: string, request: string): void {
-    this.#chains.addRequest(call, request, this.#clock.monotonic());
+    this.#chains.addRequest(call, request, this.#deps.clock.monotonic());
     if (!this.#allows(call, request)) this.#wake();
-  }
-
-  /** Serves the grants listener. Its version lists the grants, so that a restarted agent closes no connection by mistake. */
-  grants(target: PolicyTarget): DeltaSource {
-    return {
-      typeUrl: typeUrls.listener,
-      onRequest: (request) => {
-        if (!isAck(request)) return;
-        this.#hasGrants = true;
-        this.#wake();
-      },
-      desired: (held) => {
-        const policies = this.#select(target)?.enforced;
-        if (policies === undefined) return undefined;
-        this.#policies = policies;
-        const { active, retired } = this.#chains.plan(
-          held.get(sidecar.grants)?.split('\n').filter(Boolean) ?? [],
-          grantsOf(policies, target.httpPorts, target.ownDomain),
-          (call, request) => this.#allows(call, request),
-          this.#clock.monotonic(),
-        );
-        [this.#active, this.#retired] = [new Set(active), new Set(retired)];
-        const version = ['', ...active, '', ...retired].join('\n');
-        const listener = listenerResource(version, () =>
-          grantsListener(sidecar.grants, active, retired),
-        );
-        return {
-          resources: new Map([[sidecar.grants, listener]]),
-          recheckMs: retired.length > 0 ? retiredRecheckMs : undefined,
-        };
-      },
-    };
   }
 
   /** Returns true if the sidecar has its grants, and this one no longer has a chain among them. */
@@ -94,36 +101,139 @@ export class InboundSession {
     return this.#hasGrants && !this.#active.has(grant) && !this.#retired.has(grant);
   }
 
+  /** Serves the grants listener. Its version lists the grants, so that a restarted agent closes no connection by mistake. */
+  grants(target: PolicyTarget): DeltaSource {
+    this.#target = target;
+    return this.#tracked('grants', typeUrls.listener, (held, delivery) => {
+      const policies = this.#select(target)?.enforced;
+      if (policies === undefined) return undefined;
+      this.#policies = policies;
+      const heldChains = parseChainsVersion(held.get(sidecar.grants));
+      const wanted = grantsOf(policies, target.httpPorts, target.ownDomain);
+      const grants =
+        this.#isTableCurrent || heldChains === undefined
+          ? wanted
+          : commonGrants(wanted, heldChains.active.map(prefixOf));
+      const isWithheld = grants.join() !== wanted.join();
+      delivery.offer(isWithheld ? undefined : digestOfPolicies(policies));
+
+      const { active, retired } = this.#chains.plan(
+        heldChains ? [...heldChains.active, ...heldChains.retired] : [],
+        grants,
+        (call, request) => this.#allows(call, request),
+        this.#deps.clock.monotonic(),
+      );
+      const chains = { active, retired, isInline: heldChains?.isInline ?? false };
+      [this.#active, this.#retired] = [new Set(active), new Set(retired)];
+      this.#needsProxy = !chains.isInline && active.length > 0;
+      const listener = listenerResource(chainsVersion(chains), () =>
+        grantsListener(sidecar.grants, chains),
+      );
+      const unlessWithheldMs = retired.length > 0 ? retiredRecheckMs : undefined;
+      return {
+        resources: new Map([[sidecar.grants, listener]]),
+        recheckMs: isWithheld ? outdatedRecheckMs : unlessWithheldMs,
+      };
+    });
+  }
+
+  /** Serves the filter that all chains of the grants listener share. */
+  applicationFilter(): DeltaSource {
+    const name = sidecar.filters.application;
+    return this.#tracked('application', typeUrls.filter, (_, delivery) => {
+      delivery.offer('proxy');
+      return { resources: new Map([[name, filterResource(name, applicationProxy)]]) };
+    });
+  }
+
   /** Serves the filter that authorizes each request on an HTTP port. */
   httpPolicyFilter(target: PolicyTarget): DeltaSource {
-    return filterSource(sidecar.filters.httpPolicy, () => {
+    const name = sidecar.filters.httpPolicy;
+    return this.#tracked('httpPolicy', typeUrls.filter, (held, delivery) => {
       const policies = this.#select(target);
-      return policies && requestPolicy(policies.enforced, policies.audited, target.ownDomain);
+      if (policies === undefined) return undefined;
+      const { enforced, audited } = policies;
+      const filter = requestPolicy(enforced, audited, target.ownDomain);
+      const version = `${enforced.length === 0 ? unenforcedPrefix : ''}${versionOf(filter)}`;
+      // Only a hash of the held rules is known, so any change to enforced ones could widen them.
+      const heldVersion = held.get(name) ?? unenforcedPrefix;
+      const mayWiden = heldVersion !== version && !heldVersion.startsWith(unenforcedPrefix);
+      if (mayWiden && !this.#isTableCurrent) return undefined;
+      delivery.offer(digestOfPolicies(enforced));
+      return { resources: new Map([[name, filterResource(name, filter, version)]]) };
     });
   }
 
   /** Replaces the filter that lets every caller in, once the sidecar has its grants. */
   enforcementFilter(): DeltaSource {
-    return filterSource(sidecar.filters.enforcement, () =>
-      this.#hasGrants ? enforcementFilter('grants') : undefined,
-    );
+    const name = sidecar.filters.enforcement;
+    return this.#tracked('enforcement', typeUrls.filter, (_, delivery) => {
+      if (!this.#areGrantsInUse) return undefined;
+      delivery.offer('grants');
+      return { resources: new Map([[name, filterResource(name, enforcementFilter('grants'))]]) };
+    });
   }
 
   /** Serves the TLS inspector while sidecars without the mark may call, and otherwise a filter without effect. */
   inspectionFilter(): DeltaSource {
-    return filterSource(sidecar.filters.inspection, () =>
-      this.#table.get(markedKey) ? originalDestination : tlsInspector,
-    );
+    const name = sidecar.filters.inspection;
+    return {
+      typeUrl: typeUrls.filter,
+      desired: () => {
+        const filter = this.#deps.table.get(markedKey) ? originalDestination : tlsInspector;
+        return { resources: new Map([[name, filterResource(name, filter)]]) };
+      },
+    };
+  }
+
+  /** Returns a source whose answers from Envoy are followed. */
+  #tracked(
+    part: Part,
+    typeUrl: string,
+    desired: (
+      held: ReadonlyMap<string, string>,
+      delivery: Delivery,
+    ) => ReturnType<DeltaSource['desired']>,
+  ): DeltaSource {
+    const delivery = new Delivery();
+    this.#deliveries.set(part, delivery);
+    return {
+      typeUrl,
+      desired: (held) => {
+        const before = delivery.accepted;
+        const resources = desired(held, delivery);
+        if (delivery.accepted !== before) this.#deps.onStateChange();
+        return resources;
+      },
+      onResponse: (nonce) => delivery.sent(nonce),
+      onRequest: (request) => {
+        if (!delivery.receive(request)) return;
+        this.#deps.onStateChange();
+        if (part === 'grants' && delivery.rejection === '') this.#hasGrants = true;
+        // Other streams wait for these two.
+        if (part === 'grants' || part === 'application') this.#wake();
+      },
+    };
+  }
+
+  get #areGrantsInUse(): boolean {
+    const hasProxy = this.#deliveries.get('application')?.accepted !== undefined;
+    return this.#hasGrants && (hasProxy || !this.#needsProxy);
+  }
+
+  get #isTableCurrent(): boolean {
+    return this.#deps.tableAgeMs() === 0;
   }
 
   /** Returns the policies that select the pod; undefined while they are not known. */
-  #select({ labels, mayLackPolicy }: PolicyTarget) {
+  #select({ labels, wasSelected }: PolicyTarget) {
+    if (this.#deps.tableAgeMs() === Infinity) return undefined;
     const { policies = [], audited = [] } =
-      this.#table.get(policyKey(this.#namespace))?.enforced ?? {};
+      this.#deps.table.get(policyKey(this.#namespace))?.enforced ?? {};
     const enforced = selectPolicies(policies, labels());
-    return enforced.length === 0 && mayLackPolicy()
-      ? undefined
-      : { enforced, audited: selectPolicies(audited, labels()) };
+    // The policy that selected the pod at its admission may be newer than the table.
+    if (enforced.length === 0 && wasSelected && !this.#isTableCurrent) return undefined;
+    return { enforced, audited: selectPolicies(audited, labels()) };
   }
 
   #allows(call: string, request: string): boolean {
@@ -133,18 +243,4 @@ export class InboundSession {
       this.#policies.some(({ rules }) => rules.some((rule) => ruleAllows(rule, access)))
     );
   }
-}
-
-function isAck({ response_nonce: nonce, error_detail: error }: DeltaRequest): boolean {
-  return nonce !== '' && !error;
-}
-
-function filterSource(name: string, find: () => EnvoyMessage | undefined): DeltaSource {
-  return {
-    typeUrl: typeUrls.filter,
-    desired() {
-      const filter = find();
-      return filter && { resources: new Map([[name, filterResource(name, filter)]]) };
-    },
-  };
 }

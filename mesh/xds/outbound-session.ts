@@ -9,11 +9,11 @@ import type { Clock } from '../../common/clock/clock.ts';
 import { bareHost } from '../../common/text/host-port.ts';
 import { addressPrefix, coveringPrefixes } from '../destinations/address-prefixes.ts';
 import type { Directory } from '../destinations/directory.ts';
-import { podKey } from '../destinations/table.ts';
+import { podKey, type TableAge } from '../destinations/table.ts';
 import { destinationsFilter, podNetworksFilter } from '../sidecar/outbound-listener.ts';
 import { sidecar } from '../sidecar/sidecar.ts';
 import type { TlsIdentity } from '../sidecar/tls.ts';
-import type { DeltaSource } from './delta-stream.ts';
+import { maxResources, type DeltaSource } from './delta-stream.ts';
 import {
   clusterResource,
   filterResource,
@@ -36,13 +36,17 @@ export const lingerMs = 10_000;
 export const maxSurplusClusters = 128;
 const usualPortsPerAddress = 8;
 export const minGenerationMs = 60_000;
-/** Protects the agent from a sidecar that asks for every address. */
-const maxFetched = 30_000;
+/** How long after the loss of the server a strict sidecar holds calls to unknown addresses. Envoy gives up a call after 15 s. */
+export const holdUnknownMs = 14_500;
+const holdRecheckMs = 250;
+/** The most prefixes that are taken from the version that a sidecar holds. */
+const maxInherited = 1_024;
 
 export class OutboundSession {
   readonly #namespace: string;
   readonly #directory: Directory;
   readonly #clock: Clock;
+  readonly #tableAgeMs: TableAge;
   readonly #wake: () => void;
   /** By cluster name; undefined until the sidecar has opened its stream for them. */
   #fetched: Map<string, Target> | undefined;
@@ -52,10 +56,16 @@ export class OutboundSession {
   #generation = 0;
   #generationStartMs: number;
 
-  constructor(namespace: string, directory: Directory, clock: Clock, wake: () => void) {
+  constructor(
+    namespace: string,
+    directory: Directory,
+    { clock, tableAgeMs }: { readonly clock: Clock; readonly tableAgeMs: TableAge },
+    wake: () => void,
+  ) {
     this.#namespace = namespace;
     this.#directory = directory;
     this.#clock = clock;
+    this.#tableAgeMs = tableAgeMs;
     this.#wake = wake;
     this.#generationStartMs = clock.monotonic();
   }
@@ -105,12 +115,12 @@ export class OutboundSession {
         // A sidecar that reconnects names every cluster that it ever had.
         for (const target of targets) {
           if (this.#findPeers(target)) this.#called.set(target.address, target);
-          if (target.generation >= this.#generation - 1 && fetched.size < maxFetched)
+          if (target.generation >= this.#generation - 1 && fetched.size < maxResources)
             fetched.set(target.name, target);
         }
         if (names.length > 0) this.#wake();
       },
-      desired: () => {
+      desired: (held) => {
         const isLingering = this.#clock.monotonic() - this.#generationStartMs < lingerMs;
         let recheckMs;
         for (const [name, { generation }] of fetched) {
@@ -119,7 +129,11 @@ export class OutboundSession {
           else fetched.delete(name);
         }
         this.#fetchedKeys = new Set(fetched.values().map(({ address }) => podKey(address)));
-        return { resources: this.#clusters(fetched, own), recheckMs };
+        const answered = [...fetched].filter(
+          ([name, target]) => held.has(name) || !this.#mustHold(target, own),
+        );
+        if (answered.length < fetched.size) recheckMs = holdRecheckMs;
+        return { resources: this.#clusters(answered, own), recheckMs };
       },
     };
   }
@@ -130,7 +144,8 @@ export class OutboundSession {
     return {
       typeUrl: typeUrls.filter,
       desired: (held) => {
-        const [generation = '', ...inherited] = held.get(name)?.split(' ').slice(1) ?? [];
+        const [generation = '', ...inherited] =
+          held.get(name)?.split(' ', maxInherited).slice(1) ?? [];
         this.#generation = Math.max(this.#generation, Number(generation) || 0);
         const current = [...(this.#fetched?.values() ?? [])].filter(
           (one) => one.generation === this.#generation,
@@ -145,7 +160,7 @@ export class OutboundSession {
         // These stay mTLS when the filter of pod networks expires.
         const knownPods = this.#fetched
           ? coveringPrefixes(this.#called.keys().map(addressPrefix))
-          : inherited.filter((prefix) => /^\[?[\da-f.:\]]+$/.test(prefix));
+          : inherited.filter((prefix) => /^\[?[\da-f.:\]]{1,48}$/.test(prefix));
         const { prefetched, onDemand } = this.#directory.planFor(this.#namespace);
         const prefixes = [...new Set([...onDemand, ...knownPods])];
         const filter = destinationsFilter(prefetched, prefixes, this.#generation);
@@ -175,6 +190,16 @@ export class OutboundSession {
         };
       },
     };
+  }
+
+  /**
+   * Returns true if a call must wait for the server. During a restart of the server, an unknown address may be that of a
+   * new pod, and a strict sidecar must not send it plaintext. Only a strict sidecar waits for the agent without a timeout.
+   */
+  #mustHold(target: Target, { fetchTimeout }: TlsIdentity): boolean {
+    const ageMs = this.#tableAgeMs();
+    if (fetchTimeout !== '0s' || ageMs === 0 || ageMs >= holdUnknownMs) return false;
+    return !this.#findPeers(target) && !this.#directory.hasPod(target.address);
   }
 
   /** Counts the plaintext clusters, which include those of deleted pods, and those of a port scan. */

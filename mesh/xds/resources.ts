@@ -38,13 +38,7 @@ export function filterResource(
 }
 
 export function listenerResource(version: string, build: () => EnvoyMessage): Resource {
-  const encode = () => {
-    const { per_connection_buffer_limit_bytes: value, ...listener } = build();
-    return Listener.encode(
-      pack({ ...listener, per_connection_buffer_limit_bytes: { value } }),
-    ).finish();
-  };
-  return { version, encode };
+  return { version, encode: () => Listener.encode(pack(build())).finish() };
 }
 
 /** Returns the cluster of one address and port. Without `peerIds` its connections are plaintext. */
@@ -102,24 +96,35 @@ const markedAsMtls = {
 };
 
 /**
- * Replaces each `typed_config` with an Any. Envoy takes any extension's configuration as JSON in a TypedStruct, so the
- * same builders serve the bootstrap and xDS, and we need no definition of those messages.
+ * Turns a message from the JSON form of the bootstrap into the form that our encoders take. So the same builders serve the
+ * bootstrap and xDS. The chains of a listener share their filters, which are converted only once.
  */
 function pack(message: EnvoyMessage): EnvoyMessage {
-  const packed = (value: unknown): unknown =>
-    Array.isArray(value)
-      ? value.map(packed)
-      : typeof value === 'object'
-        ? pack(value as EnvoyMessage)
-        : value;
-  return Object.fromEntries(
-    Object.entries(message).map(([key, value]) => [
-      key,
-      key === 'typed_config' ? anyOf(value as EnvoyMessage) : packed(value),
-    ]),
-  );
+  const known = packed.get(message);
+  if (known !== undefined) return known;
+  const fields = Object.entries(message).map(([key, value]) => [key, packField(key, value)]);
+  const result = Object.fromEntries(fields) as EnvoyMessage;
+  packed.set(message, result);
+  return result;
 }
 
+const packed = new WeakMap<EnvoyMessage, EnvoyMessage>();
+/** Values of Envoy's enum `ApiConfigSource.ApiType`. */
+const apiTypes: EnvoyMessage = { GRPC: 2, DELTA_GRPC: 3 };
+
+function packField(key: string, value: unknown): unknown {
+  if (key === 'typed_config') return anyOf(value as EnvoyMessage);
+  if (key === 'api_type') return apiTypes[value as string];
+  if (key === 'per_connection_buffer_limit_bytes') return { value };
+  if (/_(timeout|interval)$/.test(key) && typeof value === 'string') {
+    const ms = Math.round(Number.parseFloat(value) * 1000);
+    return { seconds: Math.floor(ms / 1000), nanos: (ms % 1000) * 1e6 };
+  }
+  if (Array.isArray(value)) return value.map((item) => packField('', item));
+  return typeof value === 'object' ? pack(value as EnvoyMessage) : value;
+}
+
+/** Envoy takes any extension's configuration as JSON in a TypedStruct, so we need no definition of those messages. */
 function anyOf({ '@type': type, ...fields }: EnvoyMessage): Init<envoy.extract.Any> {
   const typeUrl = String(type);
   if (typeUrl.endsWith('.StringValue'))

@@ -32,7 +32,8 @@ function withAgent(use: (table: Table, open: Open) => Promise<void>): Promise<vo
     trustDomain: 'example.test',
     table,
     podOf: async () => ({ key: 'shop/web', labels: () => ({}), watch: () => () => undefined }),
-    isTableCurrent: () => true,
+    tableAgeMs: () => 0,
+    onStateChange: () => undefined,
     connections: new Set(),
     clock: new FakeClock(),
     log: silentLogger,
@@ -87,7 +88,7 @@ test('legacy LDS sends a reconnecting Envoy only the difference, and closes its 
     await assert.rejects(older, /a newer stream/);
   }));
 
-test("legacy LDS applies adding and removing a namespace's scope immediately", () =>
+test("legacy LDS applies adding and removing a namespace's scope", () =>
   withAgent(async (table, open) => {
     const limit = { key: scopeKey('shop'), scope: { namespaces: ['shop'] } };
     table.change([own, foreign, limit]);

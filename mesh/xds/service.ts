@@ -2,7 +2,6 @@
  * Serves the APIs that a sidecar uses apart from SDS: incremental discovery of listeners, clusters and filters, and its
  * access log. Nothing is served before the agent has the whole mesh destination table.
  */
-import type { Clock } from '../../common/clock/clock.ts';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Labels } from '../../common/kube/kube-object.ts';
 import type { Logger } from '../../common/log/logger.ts';
@@ -15,23 +14,26 @@ import {
   deltaListeners,
   streamAccessLogs,
 } from '../../common/rpc/services/envoy-mesh.ts';
-import { envoy } from '../../proto/gen/envoy-mesh.js';
-import { decodeNode, versionText } from '../../sds/node-metadata.ts';
 import type { ConnectionTotal } from '../connections/connection-total.ts';
-import type { Table } from '../destinations/table.ts';
 import { sidecar } from '../sidecar/sidecar.ts';
-import type { TlsIdentity } from '../sidecar/tls.ts';
 import { readAccessLog } from './access-log.ts';
+import { printableRejection } from './delivery.ts';
 import {
   serveDelta,
   type DeltaRequest,
   type DeltaSource,
   type DeltaStream,
 } from './delta-stream.ts';
-import type { PolicyTarget } from './inbound-session.ts';
+import type { InboundDeps, PolicyTarget } from './inbound-session.ts';
 import { legacyDirectChain } from './legacy/direct-chain.ts';
 import { serveLegacyListeners } from './legacy/listener-delta.ts';
 import { namespaceOf, Sessions, type Session } from './session.ts';
+import {
+  isLegacySidecar,
+  readEnvoyVersion,
+  readInboundTraits,
+  readTlsIdentity,
+} from './sidecar-node.ts';
 
 /** The pod of a calling sidecar, as the agent attested it. */
 export interface SidecarPod {
@@ -42,15 +44,11 @@ export interface SidecarPod {
   watch(onChange: () => void, onEnd: (error?: unknown) => void): () => void;
 }
 
-interface SidecarDeps {
+interface SidecarDeps extends InboundDeps {
   /** Throws for a caller that is neither an injected sidecar nor a MeshWorkload. */
   readonly podOf: (call: Call) => Promise<SidecarPod>;
   readonly trustDomain: string;
-  readonly table: Table;
-  /** False while the table may be behind the server's. */
-  readonly isTableCurrent: () => boolean;
   readonly connections: { add(total: ConnectionTotal): void };
-  readonly clock: Clock;
   readonly log: Logger;
 }
 
@@ -61,8 +59,11 @@ type Route = (
   deps: SidecarDeps,
 ) => { readonly kind: string; readonly source: ((session: Session) => DeltaSource) | 'legacy' };
 
-export function createSidecarServices(deps: SidecarDeps): readonly ServedMethod[] {
-  const sessions = new Sessions(deps.table, deps.clock);
+/** `sessions` keeps the state of the connected sidecars. */
+export function createSidecarServices(
+  deps: SidecarDeps,
+  sessions = new Sessions(deps),
+): readonly ServedMethod[] {
   const serve = (route: Route) => (stream: DeltaStream) =>
     serveDiscovery(stream, route, sessions, deps);
   return [
@@ -96,16 +97,16 @@ function routeListeners(
   pod: SidecarPod,
   deps: SidecarDeps,
 ): ReturnType<Route> {
-  const { cluster } = decodeNode(first.node);
-  const isLegacy = cluster !== sidecar.kinds.current && cluster !== sidecar.kinds.selectedByPolicy;
   return {
     kind: 'listeners',
-    source: isLegacy ? 'legacy' : ({ inbound }) => inbound.grants(policyTargetOf(first, pod, deps)),
+    source: isLegacySidecar(first.node)
+      ? 'legacy'
+      : ({ inbound }) => inbound.grants(policyTargetOf(first, pod, deps)),
   };
 }
 
 function routeClusters({ node, resource_names_subscribe: names }: DeltaRequest): ReturnType<Route> {
-  const own = tlsIdentityOf(node);
+  const own = readTlsIdentity(node);
   return names.every((name) => name === '*')
     ? { kind: 'prefetched', source: ({ outbound }) => outbound.prefetchedClusters(own) }
     : { kind: 'fetched', source: ({ outbound }) => outbound.fetchedClusters(own) };
@@ -125,6 +126,8 @@ function routeFilter(first: DeltaRequest, pod: SidecarPod, deps: SidecarDeps): R
     case podNetworks:
     case expiringPodNetworks:
       return { kind, source: ({ outbound }) => outbound.podNetworksFilter(kind) };
+    case sidecar.filters.application:
+      return { kind, source: ({ inbound }) => inbound.applicationFilter() };
     case enforcement:
       return { kind, source: ({ inbound }) => inbound.enforcementFilter() };
     case inspection:
@@ -156,25 +159,25 @@ async function serveDiscovery(
   const next = await requests.next();
   if (next.done === true) return;
   const first = next.value;
-  requireEnvoy140(first);
+  const envoyVersion = readEnvoyVersion(first.node);
   const { kind, source: createSource } = route(first, pod, deps);
 
   const readRequests = async (source?: DeltaSource) => {
     let refusals = 0;
     for await (const request of { [Symbol.asyncIterator]: () => requests }) {
       source?.onRequest?.(request);
-      const reason = request.error_detail?.message.slice(0, 1024);
-      if (reason !== undefined && refusals++ < maxLoggedRefusals)
+      if (request.error_detail && refusals++ < maxLoggedRefusals)
         log.warn('A sidecar refused its configuration', {
           event: 'listeners_refused',
           pod: pod.key,
           name: kind,
-          reason,
+          reason: printableRejection(request.error_detail.message, 1024),
         });
     }
     throw new SpiffeError('CANCELLED', 'the caller left');
   };
   await sessions.withStream(pod.key, kind, ending, async (session, alarm) => {
+    session.envoyVersion = envoyVersion;
     const source = createSource === 'legacy' ? undefined : createSource(session);
     source?.onRequest?.(first);
     readRequests(source).catch((error: unknown) => ending.abort(error));
@@ -198,50 +201,10 @@ async function serveDiscovery(
   });
 }
 
-function requireEnvoy140({ node }: DeltaRequest): void {
-  const { version } = decodeNode(node);
-  if (version !== undefined && version.major * 1000 + version.minor >= 1040) return;
-  throw new SpiffeError(
-    'FAILED_PRECONDITION',
-    `Envoy ${versionText(version) || 'of an unknown version'} gets no listeners: before 1.40 it would accept every peer of the trust domain`,
-  );
-}
-
-function policyTargetOf(
-  { node }: DeltaRequest,
-  pod: SidecarPod,
-  { isTableCurrent, trustDomain }: SidecarDeps,
-): PolicyTarget {
-  const wasSelected = decodeNode(node).cluster === sidecar.kinds.selectedByPolicy;
-  return {
-    httpPorts:
-      readMetadata(node, 'httpPorts', /^[\d,]{0,64}$/)
-        .match(/\d+/g)
-        ?.map(Number) ?? [],
-    ownDomain: findMetadata(node, 'callers') === undefined ? undefined : trustDomain,
-    labels: () => pod.labels(),
-    mayLackPolicy: () => wasSelected && !isTableCurrent(),
-  };
-}
-
-/** Reads the names by which the sidecar asks SDS for its secrets. They grant nothing: SDS checks them itself. */
-function tlsIdentityOf(node: Uint8Array): TlsIdentity {
-  return {
-    identity: readMetadata(node, 'identity', /^\S{1,2048}$/),
-    trustDomain: readMetadata(node, 'trustDomain', /^[-a-z\d._]{1,255}$/),
-    fetchTimeout: readMetadata(node, 'fetchTimeout', /^\d{1,3}s$/),
-  };
-}
-
-function findMetadata(node: Uint8Array, name: string) {
-  return envoy.extract.Node.decode(node).metadata?.fields.find(({ key }) => key === name)?.value
-    ?.string_value;
-}
-
-function readMetadata(node: Uint8Array, name: string, pattern: RegExp): string {
-  const text = findMetadata(node, name);
-  if (typeof text === 'string' && pattern.test(text)) return text;
-  throw new SpiffeError('INVALID_ARGUMENT', `node.metadata.${name} must match ${String(pattern)}`);
+function policyTargetOf({ node }: DeltaRequest, pod: SidecarPod, deps: SidecarDeps): PolicyTarget {
+  const traits = readInboundTraits(node);
+  const ownDomain = traits.isFederated ? deps.trustDomain : undefined;
+  return { ...traits, ownDomain, labels: () => pod.labels() };
 }
 
 /** Longer than a method and the longest path prefix of a rule. */

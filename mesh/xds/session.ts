@@ -1,15 +1,18 @@
 import { Alarm } from '../../common/clock/alarm.ts';
-import type { Clock } from '../../common/clock/clock.ts';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { Directory } from '../destinations/directory.ts';
-import { policyKey, type Table } from '../destinations/table.ts';
-import { InboundSession } from './inbound-session.ts';
+import { policyKey } from '../destinations/table.ts';
+import { InboundSession, type InboundDeps } from './inbound-session.ts';
 import { OutboundSession } from './outbound-session.ts';
+import type { SidecarState } from './sidecar-report.ts';
 
 /** The state that the streams of one sidecar share. All of it can be rebuilt from what Envoy reports when it reconnects. */
 export interface Session {
   readonly inbound: InboundSession;
   readonly outbound: OutboundSession;
+  /** The open streams, by their kind. */
+  readonly streams: Map<string, Stream>;
+  envoyVersion: string;
   /** Makes each stream recompute its resources and send any difference. */
   wake(): void;
 }
@@ -21,15 +24,13 @@ interface Stream {
 
 /** Keeps a session for each pod while its sidecar has a stream, and wakes it for the changes that affect it. */
 export class Sessions {
-  readonly #table: Table;
+  readonly #deps: InboundDeps;
   readonly #directory: Directory;
-  readonly #clock: Clock;
-  readonly #pods = new Map<string, Session & { readonly streams: Map<string, Stream> }>();
+  readonly #pods = new Map<string, Session>();
 
-  constructor(table: Table, clock: Clock) {
-    this.#table = table;
-    this.#clock = clock;
-    this.#directory = new Directory(table, (keys, concernsAll) => {
+  constructor(deps: InboundDeps) {
+    this.#deps = deps;
+    this.#directory = new Directory(deps.table, (keys, concernsAll) => {
       for (const [pod, session] of this.#pods) {
         const ownPolicies = policyKey(namespaceOf(pod));
         if (
@@ -45,6 +46,15 @@ export class Sessions {
     return this.#pods.get(pod);
   }
 
+  states(): SidecarState[] {
+    return [...this.#pods].map(([pod, { envoyVersion, inbound }]) => ({
+      pod,
+      envoy_version: envoyVersion,
+      accepted_policies: inbound.acceptedPolicies,
+      rejection: inbound.rejection,
+    }));
+  }
+
   /** Runs `serve` as the pod's stream of this kind. A stream costs memory, so `ending` aborts when a newer one arrives. */
   async withStream(
     pod: string,
@@ -55,18 +65,20 @@ export class Sessions {
     const session = this.#pods.get(pod) ?? this.#create(namespaceOf(pod));
     this.#pods.set(pod, session);
     const { streams } = session;
-    const stream = { alarm: new Alarm(this.#clock), ending };
+    const stream = { alarm: new Alarm(this.#deps.clock), ending };
     streams
       .get(kind)
       ?.ending.abort(
         new SpiffeError('RESOURCE_EXHAUSTED', 'a newer stream of this pod took its place'),
       );
     streams.set(kind, stream);
+    this.#deps.onStateChange();
     try {
       await serve(session, stream.alarm);
     } finally {
       if (streams.get(kind) === stream) streams.delete(kind);
       if (streams.size === 0 && this.#pods.get(pod) === session) this.#pods.delete(pod);
+      this.#deps.onStateChange();
     }
   }
 
@@ -78,8 +90,9 @@ export class Sessions {
     return {
       streams,
       wake,
-      inbound: new InboundSession(namespace, this.#table, this.#clock, wake),
-      outbound: new OutboundSession(namespace, this.#directory, this.#clock, wake),
+      envoyVersion: '',
+      inbound: new InboundSession(namespace, this.#deps, wake),
+      outbound: new OutboundSession(namespace, this.#directory, this.#deps, wake),
     };
   }
 }

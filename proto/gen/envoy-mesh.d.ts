@@ -297,8 +297,57 @@ export namespace envoy {
       constructor(properties?: Init<Filter>);
       name: string;
       typed_config: envoy.extract.Any | null;
+      config_discovery: envoy.extract.ExtensionConfigSource | null;
       static encode(message: Init<Filter>, writer?: Writer): Writer;
       static decode(bytes: Uint8Array, length?: number): Filter;
+    }
+    class ExtensionConfigSource {
+      constructor(properties?: Init<ExtensionConfigSource>);
+      config_source: envoy.extract.ConfigSource | null;
+      type_urls: string[];
+      static encode(message: Init<ExtensionConfigSource>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): ExtensionConfigSource;
+    }
+    class ConfigSource {
+      constructor(properties?: Init<ConfigSource>);
+      api_config_source: envoy.extract.ApiConfigSource | null;
+      initial_fetch_timeout: envoy.extract.Duration | null;
+      static encode(message: Init<ConfigSource>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): ConfigSource;
+    }
+    class ApiConfigSource {
+      constructor(properties?: Init<ApiConfigSource>);
+      api_type: number;
+      grpc_services: envoy.extract.GrpcService[];
+      set_node_on_first_message_only: boolean;
+      static encode(message: Init<ApiConfigSource>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): ApiConfigSource;
+    }
+    class GrpcService {
+      constructor(properties?: Init<GrpcService>);
+      envoy_grpc: envoy.extract.EnvoyGrpc | null;
+      static encode(message: Init<GrpcService>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): GrpcService;
+    }
+    class EnvoyGrpc {
+      constructor(properties?: Init<EnvoyGrpc>);
+      cluster_name: string;
+      retry_policy: envoy.extract.RetryPolicy | null;
+      static encode(message: Init<EnvoyGrpc>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): EnvoyGrpc;
+    }
+    class RetryPolicy {
+      constructor(properties?: Init<RetryPolicy>);
+      retry_back_off: envoy.extract.BackoffStrategy | null;
+      static encode(message: Init<RetryPolicy>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): RetryPolicy;
+    }
+    class BackoffStrategy {
+      constructor(properties?: Init<BackoffStrategy>);
+      base_interval: envoy.extract.Duration | null;
+      max_interval: envoy.extract.Duration | null;
+      static encode(message: Init<BackoffStrategy>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): BackoffStrategy;
     }
     /**
      * envoy.extensions.filters.network
@@ -314,6 +363,7 @@ export namespace envoy {
     class Duration {
       constructor(properties?: Init<Duration>);
       seconds: number;
+      nanos: number;
       static encode(message: Init<Duration>, writer?: Writer): Writer;
       static decode(bytes: Uint8Array, length?: number): Duration;
     }

@@ -97,6 +97,10 @@ export namespace sigil {
          */
         selector: sigil.server.v1.LabelRequirement[];
         rules: sigil.server.v1.ResolvedRule[];
+        /**
+         * Of the resource; 0 for a policy from a file.
+         */
+        generation: number;
         static encode(message: Init<ResolvedPolicy>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): ResolvedPolicy;
       }
@@ -215,6 +219,42 @@ export namespace sigil {
         static encode(message: Init<ConnectionTotal>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): ConnectionTotal;
       }
+      class ReportSidecarsRequest {
+        constructor(properties?: Init<ReportSidecarsRequest>);
+        /**
+         * The sidecars that are connected to the agent.
+         */
+        sidecars: sigil.server.v1.SidecarState[];
+        /**
+         * The agent's table comes from a server that cannot follow the cluster.
+         */
+        is_table_stale: boolean;
+        static encode(message: Init<ReportSidecarsRequest>, writer?: Writer): Writer;
+        static decode(bytes: Uint8Array, length?: number): ReportSidecarsRequest;
+      }
+      class ReportSidecarsResponse {
+        constructor(properties?: Init<ReportSidecarsResponse>);
+        static encode(message: Init<ReportSidecarsResponse>, writer?: Writer): Writer;
+        static decode(bytes: Uint8Array, length?: number): ReportSidecarsResponse;
+      }
+      class SidecarState {
+        constructor(properties?: Init<SidecarState>);
+        /**
+         * NAMESPACE/NAME.
+         */
+        pod: string;
+        envoy_version: string;
+        /**
+         * The digest of the enforcing policies that are in effect in the sidecar; empty while any part of them is on its way.
+         */
+        accepted_policies: string;
+        /**
+         * Why Envoy rejected its last inbound configuration; empty if it did not.
+         */
+        rejection: string;
+        static encode(message: Init<SidecarState>, writer?: Writer): Writer;
+        static decode(bytes: Uint8Array, length?: number): SidecarState;
+      }
       class MeshListRequest {
         constructor(properties?: Init<MeshListRequest>);
         cluster: string;
@@ -273,6 +313,10 @@ export namespace sigil {
          * Set if an enforcing policy selects the pod and its sidecar falls short, with the reason.
          */
         policy_warning: string;
+        /**
+         * Such as 1.40.2. Empty unless the sidecar is connected to an agent that reports it.
+         */
+        envoy_version: string;
         static encode(message: Init<MeshPod>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): MeshPod;
       }

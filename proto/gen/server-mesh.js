@@ -670,6 +670,7 @@ export const sigil = $root.sigil = (() => {
                 ResolvedPolicy.prototype.name = "";
                 ResolvedPolicy.prototype.selector = $util.emptyArray;
                 ResolvedPolicy.prototype.rules = $util.emptyArray;
+                ResolvedPolicy.prototype.generation = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
                 ResolvedPolicy.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -686,6 +687,8 @@ export const sigil = $root.sigil = (() => {
                     if (message.rules != null && message.rules.length)
                         for (let i = 0; i < message.rules.length; ++i)
                             $root.sigil.server.v1.ResolvedRule.encode(message.rules[i], writer.uint32(26).fork(), _depth + 1).ldelim();
+                    if (message.generation != null && $Object.hasOwnProperty.call(message, "generation") && (typeof message.generation === "object" ? message.generation.low || message.generation.high : message.generation !== 0))
+                        writer.uint32(32).uint64(message.generation);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -742,6 +745,15 @@ export const sigil = $root.sigil = (() => {
                                 if (!(message.rules && message.rules.length))
                                     message.rules = [];
                                 message.rules.push($root.sigil.server.v1.ResolvedRule.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                    message.generation = value;
+                                else
+                                    delete message.generation;
                                 continue;
                             }
                         }
@@ -1661,6 +1673,285 @@ export const sigil = $root.sigil = (() => {
                 return ConnectionTotal;
             })();
 
+            v1.ReportSidecarsRequest = (function() {
+
+                const ReportSidecarsRequest = function (properties) {
+                    this.sidecars = [];
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                ReportSidecarsRequest.prototype.sidecars = $util.emptyArray;
+                ReportSidecarsRequest.prototype.is_table_stale = false;
+
+                ReportSidecarsRequest.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.sidecars != null && message.sidecars.length)
+                        for (let i = 0; i < message.sidecars.length; ++i)
+                            $root.sigil.server.v1.SidecarState.encode(message.sidecars[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                    if (message.is_table_stale != null && $Object.hasOwnProperty.call(message, "is_table_stale") && message.is_table_stale !== false)
+                        writer.uint32(16).bool(message.is_table_stale);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                ReportSidecarsRequest.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.sigil.server.v1.ReportSidecarsRequest();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.sidecars && message.sidecars.length))
+                                    message.sidecars = [];
+                                message.sidecars.push($root.sigil.server.v1.SidecarState.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.is_table_stale = value;
+                                else
+                                    delete message.is_table_stale;
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                return ReportSidecarsRequest;
+            })();
+
+            v1.ReportSidecarsResponse = (function() {
+
+                const ReportSidecarsResponse = function (properties) {
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                ReportSidecarsResponse.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                ReportSidecarsResponse.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.sigil.server.v1.ReportSidecarsResponse();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        reader.skipType(tag & 7, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                return ReportSidecarsResponse;
+            })();
+
+            v1.SidecarState = (function() {
+
+                const SidecarState = function (properties) {
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                SidecarState.prototype.pod = "";
+                SidecarState.prototype.envoy_version = "";
+                SidecarState.prototype.accepted_policies = "";
+                SidecarState.prototype.rejection = "";
+
+                SidecarState.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.pod != null && $Object.hasOwnProperty.call(message, "pod") && message.pod !== "")
+                        writer.uint32(10).string(message.pod);
+                    if (message.envoy_version != null && $Object.hasOwnProperty.call(message, "envoy_version") && message.envoy_version !== "")
+                        writer.uint32(18).string(message.envoy_version);
+                    if (message.accepted_policies != null && $Object.hasOwnProperty.call(message, "accepted_policies") && message.accepted_policies !== "")
+                        writer.uint32(26).string(message.accepted_policies);
+                    if (message.rejection != null && $Object.hasOwnProperty.call(message, "rejection") && message.rejection !== "")
+                        writer.uint32(34).string(message.rejection);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                SidecarState.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.sigil.server.v1.SidecarState();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.pod = value;
+                                else
+                                    delete message.pod;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.envoy_version = value;
+                                else
+                                    delete message.envoy_version;
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.accepted_policies = value;
+                                else
+                                    delete message.accepted_policies;
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.rejection = value;
+                                else
+                                    delete message.rejection;
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                return SidecarState;
+            })();
+
             v1.MeshListRequest = (function() {
 
                 const MeshListRequest = function (properties) {
@@ -1873,6 +2164,7 @@ export const sigil = $root.sigil = (() => {
                 MeshPod.prototype.unprotected_ports = $util.emptyArray;
                 MeshPod.prototype.hides_client_address = false;
                 MeshPod.prototype.policy_warning = "";
+                MeshPod.prototype.envoy_version = "";
 
                 MeshPod.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -1907,6 +2199,8 @@ export const sigil = $root.sigil = (() => {
                         writer.uint32(88).bool(message.hides_client_address);
                     if (message.policy_warning != null && $Object.hasOwnProperty.call(message, "policy_warning") && message.policy_warning !== "")
                         writer.uint32(98).string(message.policy_warning);
+                    if (message.envoy_version != null && $Object.hasOwnProperty.call(message, "envoy_version") && message.envoy_version !== "")
+                        writer.uint32(106).string(message.envoy_version);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -2044,6 +2338,15 @@ export const sigil = $root.sigil = (() => {
                                     message.policy_warning = value;
                                 else
                                     delete message.policy_warning;
+                                continue;
+                            }
+                        case 13: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.envoy_version = value;
+                                else
+                                    delete message.envoy_version;
                                 continue;
                             }
                         }

@@ -119,6 +119,7 @@ const groups: readonly [readonly Caller[], readonly string[]][] = [
       'Holdings/Report',
       'Mesh/WatchTable',
       'Mesh/ReportConnections',
+      'Mesh/ReportSidecars',
       'NodeToken/IssueNodeToken',
     ],
   ],
@@ -149,7 +150,7 @@ function expectedCallers(path: string): readonly Caller[] {
 
 test('allowedCallers lists exactly the methods that are served', () => {
   assert.deepEqual([...allowedCallers.keys()].sort(), [...methods].sort());
-  assert.equal(methods.length, 98);
+  assert.equal(methods.length, 99);
 });
 
 for (const path of methods) {

@@ -92,6 +92,7 @@ const services: Readonly<Record<string, Rules>> = {
   'sigil.server.v1.Mesh': {
     WatchTable: agents,
     ReportConnections: agents,
+    ReportSidecars: agents,
     ListPods: operators,
     ListConnections: operators,
     ExplainCall: operators,

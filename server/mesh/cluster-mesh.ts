@@ -24,6 +24,7 @@ import { CallerIndex } from './policy/caller-index.ts';
 import { Denials } from './policy/denials.ts';
 import { PolicySet } from './policy/policy-set.ts';
 import { PolicyWatch } from './policy/policy-watch.ts';
+import { SidecarStates } from './policy/sidecar-states.ts';
 import { StatusWriter } from './policy/status-writer.ts';
 import { ConnectionLog, type ReportedTotal } from './report/connection-log.ts';
 import { PodEvents } from './report/pod-events.ts';
@@ -71,6 +72,7 @@ export class ClusterMesh {
   readonly builder: TableBuilder;
   readonly callers: CallerIndex;
   readonly policies: PolicySet;
+  readonly sidecars = new SidecarStates(this);
   /** Aborts the table watch of each node's agent, by node UID. */
   readonly watches = new Map<string, AbortController>();
   /** The name of the data plane that replaces ClusterIPs before a sidecar sees them. Only reports use it. */
@@ -216,8 +218,9 @@ export class ClusterMesh {
       }),
       this.#keepTrying('Failed to update the status of mesh policies', signal, async () => {
         if (!registrar.isLeader) return;
-        await this.refresh();
-        await this.#statuses.write(signal);
+        // The status says so when the table is stale. Before the first table, the pods are not known.
+        await this.refresh().catch(() => undefined);
+        if (this.builder.table.version !== '') await this.#statuses.write(signal);
       }),
       repeat({ clock, everyMs: coalesceMs, signal, onFailure }, async () => {
         await this.#alarm.wait(tickMs, signal);

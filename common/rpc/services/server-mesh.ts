@@ -12,6 +12,11 @@ export const meshService = {
     v1.ReportConnectionsRequest,
     v1.ReportConnectionsResponse,
   ),
+  ReportSidecars: unary(
+    `${service}/ReportSidecars`,
+    v1.ReportSidecarsRequest,
+    v1.ReportSidecarsResponse,
+  ),
   ListPods: serverStream(`${service}/ListPods`, v1.MeshListRequest, v1.MeshPods),
   ListConnections: serverStream(
     `${service}/ListConnections`,

@@ -1,11 +1,12 @@
--- Gives an HTTP probe or hook the result that the kubelet would get from the application itself.
+-- Runs on the routes of probes, hooks and the scrape, which anybody may call without mTLS. It has two jobs.
 --
--- The kubelet follows redirects, but their targets have no route in the sidecar, and a route would open them to anybody.
--- So the sidecar follows them, and reveals only the last status. An application may build a redirect from a header such
--- as Referer. The script therefore drops the headers that a kubelet would not send, and follows nothing for a caller
--- that changed one of the probe's own.
+-- It lets only the request that the pod declared reach the application: no other header, and no other body.
 --
--- Each route passes its probe in the filter context; see probeScriptRoute in ../lua-routes.ts.
+-- It gives an HTTP probe or hook the result that the kubelet would get from the application itself. The kubelet follows
+-- redirects, but their targets have no route in the sidecar, and a route would open them to anybody. So the sidecar follows
+-- them, and reveals only the last status. It follows nothing for a caller that changed one of the probe's own headers.
+--
+-- Each route passes its request in the filter context; see ../lua-routes.ts.
 
 -- The kubelet fails a probe whose tenth answer is still a redirect.
 local maxRequests = 10
@@ -56,29 +57,50 @@ local function follow(location, headers, own)
   return authority == own or authority .. defaultPort == own
 end
 
-function envoy_on_request(request)
-  local allowed, given = request:filterContext():get('probe').headers, request:headers()
+-- Returns the request's body in hexadecimal digits. An earlier filter has limited its size.
+local function bodyOf(request)
+  local body = request:body()
+  local bytes = body and body:getBytes(0, body:length()) or ''
+  return (bytes:gsub('.', function(byte)
+    return ('%02x'):format(byte:byte())
+  end))
+end
 
-  -- Envoy routes nothing without x-forwarded-proto, so the route removes that one.
-  local dropped = {}
-  for name in pairs(given) do
-    if not (allowed[name] or name:find('^:') or name == 'x-forwarded-proto') then
-      table.insert(dropped, name)
-    end
+function envoy_on_request(request)
+  local probe = request:filterContext():get('probe')
+  if not probe.bodies['body ' .. bodyOf(request)] or request:trailers() then
+    return request:respond({ [':status'] = '400' }, 'sigil: the pod declared no such request\n')
   end
-  for _, name in ipairs(dropped) do
-    given:remove(name)
+
+  local given, names = request:headers(), {}
+  -- A scraper's query is dropped. The route adds the one that the pod declared.
+  given:replace(':path', given:get(':path'):match('^[^?]*'))
+  for name in pairs(given) do
+    table.insert(names, name)
+  end
+  local kept, isGenuine = { [':method'] = 'GET' }, true
+  for _, name in ipairs(names) do
+    local value, declared, pattern = given:get(name), probe.declared[name], probe.patterns[name]
+    -- Envoy routes nothing without these. The route matches or replaces them.
+    local isRequired = name:find('^:') or name == 'x-forwarded-proto'
+    if declared and value ~= declared then
+      isGenuine = false
+      if isRequired then
+        given:replace(name, declared)
+      else
+        given:remove(name)
+      end
+    elseif value and (declared or pattern and value:find(pattern)) then
+      kept[name] = value
+    elseif not isRequired then
+      given:remove(name)
+    end
   end
 
   -- Redirects are followed with these headers, and only if they are stored.
-  local kept = { [':method'] = 'GET' }
-  for name, expected in pairs(allowed) do
-    kept[name] = given:get(name)
-    if kept[name] and expected ~= true and expected ~= kept[name] then
-      return
-    end
+  if isGenuine and probe.cluster then
+    request:streamInfo():dynamicMetadata():set('probe', 'headers', kept)
   end
-  request:streamInfo():dynamicMetadata():set('probe', 'headers', kept)
 end
 
 function envoy_on_response(response)
@@ -86,6 +108,7 @@ function envoy_on_response(response)
   local status, location = answer:get(':status'), answer:get('location')
   -- Only the route of a hook adds this header, which holds Envoy's response flags.
   local hookFlags = answer:get('sigil-flags')
+  -- The target of a redirect has no route here.
   answer:remove('location')
   answer:remove('sigil-flags')
   if hookFlags and hookFlags:find('U[FCR]') then

@@ -70,6 +70,11 @@ export function meshAgentMethods(
       for (const total of totals) mesh.report(nodeUid, total);
       return { server_run: serverRun };
     }),
+    serveUnary(meshService.ReportSidecars, (report, call) => {
+      const { mesh, nodeUid } = meshAndNodeOf(call);
+      mesh.sidecars.record(nodeUid, report);
+      return Promise.resolve({});
+    }),
   ];
 }
 

@@ -18,7 +18,8 @@ export function statusText(pods: readonly MeshPod[]): string {
         : '',
       pod.policy_warning,
     ];
-    return withDetails(`${pod.pod}: ${pod.reason}: ${pod.message}`, details);
+    const envoy = pod.envoy_version && ` (Envoy ${pod.envoy_version})`;
+    return withDetails(`${pod.pod}: ${pod.reason}: ${pod.message}${envoy}`, details);
   });
   const count = (field: 'mode' | 'accepts_plain' | 'unprotected_ports') =>
     pods.filter((pod) => pod[field].length > 0).length;

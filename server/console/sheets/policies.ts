@@ -47,7 +47,9 @@ export function policies(survey: Survey, pageQuery: PageQuery): Sheet {
           State: ({ status }) => badge(stateOf(status())),
           Workloads: ({ status }) => lines(status().workloads),
           Warnings: ({ policy, status }) =>
-            lines([...policy.errors, ...status().warnings].map(sentence)),
+            lines(
+              [...policy.errors, ...findMissingProof(status()), ...status().warnings].map(sentence),
+            ),
         },
       }),
       callList(pageQuery, 'Calls that are or would be denied', denied),
@@ -64,8 +66,14 @@ export function policies(survey: Survey, pageQuery: PageQuery): Sheet {
 function stateOf({ conditions: [enforced, valid] }: PolicyStatus): Verdict {
   if (valid.status === 'False') return verdict('bad', 'Invalid');
   if (enforced.status === 'True') return verdict('good', 'Enforced');
-  if (enforced.reason === 'NotEnforced') return verdict('warn', 'Not enforced on every pod');
-  return verdict('quiet', enforced.reason === 'Audit' ? 'Audit' : 'Selects no pod');
+  if (enforced.reason === 'Audit') return verdict('quiet', 'Audit');
+  if (enforced.reason === 'NoPods') return verdict('quiet', 'Selects no pod');
+  return verdict('warn', 'Not enforced on every pod');
+}
+
+/** The warnings already name the pods that cannot enforce policies at all. */
+function findMissingProof({ conditions: [{ reason, message }] }: PolicyStatus): string[] {
+  return ['Enforced', 'Audit', 'NoPods', 'NotEnforced'].includes(reason) ? [] : [message];
 }
 
 /** Memoizes `compute`, so that only the rows of the requested page are computed. */

@@ -19,8 +19,17 @@ export interface Gap {
 
 /** Returns true if the agent of a node is connected to any server. */
 export function isReporting(mesh: ObservedMesh, node: string, nowMs: number): boolean {
-  const lastMs = mesh.observations.find('node', node)?.lastMs ?? -Infinity;
-  return mesh.isServed(node) || nowMs - lastMs <= 2.5 * heartbeatMs;
+  return mesh.isServed(node) || hasHeartbeat(mesh.observations, node, nowMs);
+}
+
+/** Returns true if a server has recently stored that the agent of a node is connected. Every server gives the same answer. */
+export function hasHeartbeat(
+  observations: ObservationMirror,
+  node: string,
+  nowMs: number,
+): boolean {
+  const lastMs = observations.find('node', node)?.lastMs ?? -Infinity;
+  return nowMs - lastMs <= 2.5 * heartbeatMs;
 }
 
 /** Returns the overflows of these pods' workloads and the past outages of their nodes. */

@@ -4,6 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import type { Labels } from '../../../common/kube/kube-object.ts';
+import type { SidecarReport } from '../../../mesh/xds/sidecar-report.ts';
 import { isOutbound, type Connection } from '../report/connection-log.ts';
 
 export type Fact =
@@ -20,6 +21,8 @@ export type Fact =
   | { readonly kind: 'overflow'; readonly workload: string }
   /** The node's agent was connected to a server. */
   | { readonly kind: 'node'; readonly node: string }
+  /** The last report of an agent about its sidecars. `node` is the node's UID. */
+  | ({ readonly kind: 'sidecars'; readonly node: string } & SidecarReport)
   /** The node's agent was connected to no server. The latest such period is from `fromMs` to the row's `lastMs`. */
   | { readonly kind: 'gap'; readonly node: string; readonly fromMs: number };
 

@@ -46,6 +46,7 @@ test('the table holds the enforcing policies of a namespace, sorted and resolved
   assert.deepEqual(enforcedIn(mesh), [
     {
       name: 'orders',
+      generation: 1,
       selector: [{ key: 'app', operator: 'In', values: ['orders'] }],
       rules: [
         {
@@ -54,7 +55,12 @@ test('the table holds the enforcing policies of a namespace, sorted and resolved
         },
       ],
     },
-    { name: 'web', selector: [], rules: [{ callers: ['plaintext', foreign], ports: [] }] },
+    {
+      name: 'web',
+      generation: 1,
+      selector: [],
+      rules: [{ callers: ['plaintext', foreign], ports: [] }],
+    },
   ]);
   cluster.delete(path, 'shop/web');
   await apply(meshPolicy('shop/orders', fromWeb, { mode: 'Audit' }));
@@ -150,7 +156,7 @@ test("a policy's status names the pods on which it is not enforced, and callers 
   );
   await apply(meshPolicy('shop/orders', [{ from: [{ serviceAccount: 'typo' }] }]));
   const { selectedPods, enforcedPods, conditions, warnings } = await statusOf('shop/orders');
-  assert.deepEqual([selectedPods, enforcedPods, conditions[0].reason], [4, 2, 'NotEnforced']);
+  assert.deepEqual([selectedPods, enforcedPods, conditions[0].reason], [4, 0, 'NotEnforced']);
   assert.match(
     warnings.join('\n'),
     /^service account shop\/typo .*\n.*orders-2: .*too old.*\n.*orders-3: no sidecar\n.*orders-4: excluded .* 9090\n.*orders-4: .*agent is down.*$/,
@@ -163,7 +169,7 @@ test("two servers write a policy's status once, and again when a pod changes it"
   await apply(meshPolicy('shop/orders', fromWeb));
   assert.equal((await statusOf('shop/orders')).conditions[0].reason, 'NoPods');
   await after(meshPod('shop/orders-1', { record: { protocol: 2 } }));
-  assert.equal((await statusOf('shop/orders')).conditions[0].status, 'True');
+  assert.equal((await statusOf('shop/orders')).conditions[0].reason, 'AgentDisconnected');
   await after(meshPod('shop/web-1'));
   await statusOf('shop/orders');
   assert.equal(cluster.requests.filter((one) => one.endsWith('/orders/status')).length, 2);
@@ -178,26 +184,23 @@ test("a rule with an unknown field allows nobody, and the policy's status report
   assert.match(message, /^spec\.rules\[0\]: .*"grpc"; the rule allows nobody$/);
 });
 
-test('a policy that is too large for a table row allows nobody, and other policies are unaffected', async (t) => {
+test('a rule that is too large for a table row allows nobody, and other rules and policies are unaffected', async (t) => {
   const { apply, mesh, statusOf } = await shop(t);
   const from = Array.from({ length: 256 }, (_, at) => ({
     spiffeID: `spiffe://other.test/${'x'.repeat(2_000)}${at}`,
   }));
   await apply(
-    meshPolicy(
-      'shop/huge',
-      Array.from({ length: 9 }, () => ({ from })),
-    ),
+    meshPolicy('shop/huge', [{ from, ports: [1, 2, 3, 4, 5] }, { from }, ...fromWeb]),
     meshPolicy('shop/orders', fromWeb),
   );
   assert.deepEqual(
-    enforcedIn(mesh)?.map(({ selector, rules }) => [selector.length, rules.length]),
-    [
-      [1, 0],
-      [1, 1],
-    ],
+    enforcedIn(mesh)?.map(({ rules }) => rules.map(({ callers }) => callers.length)),
+    [[0, 256, 1], [1]],
   );
-  assert.match((await statusOf('shop/huge')).conditions[1].message, /exceed 2 MiB/);
+  assert.match(
+    (await statusOf('shop/huge')).conditions[1].message,
+    /^spec.rules\[0\]: .* exceed 2 MiB with their SPIFFE IDs; the rule allows nobody$/,
+  );
 });
 
 test('the table gives the same decisions as a direct evaluation of random policies, through random changes', async (t) => {

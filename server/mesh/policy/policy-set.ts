@@ -66,6 +66,7 @@ export class PolicySet {
     if (
       before !== undefined &&
       object !== undefined &&
+      before.object.metadata.generation === object.metadata.generation &&
       isDeepStrictEqual(before.object.spec, object.spec)
     ) {
       before.object = object;
@@ -111,7 +112,12 @@ export class PolicySet {
       );
       const isAudited = audit.some(hasRequestRules) && findAuditGap(audit) === undefined;
       const forRow = (list: readonly Policy[]) =>
-        list.map(({ name, selector, rules }) => ({ name, selector, rules }));
+        list.map(({ name, generation = 0, selector, rules }) => ({
+          name,
+          generation,
+          selector,
+          rules,
+        }));
       const enforced = {
         policies: forRow(enforcing),
         ...(isAudited && { audited: forRow(audit) }),

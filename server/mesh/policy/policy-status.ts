@@ -4,6 +4,11 @@ import { portsText } from '../../../mesh/sidecar/sidecar.ts';
 import type { Pod } from '../model/facts.ts';
 import { findMissingBundle, foreignDomainsOf, type Federation } from '../model/federation.ts';
 import type { Policy } from './policy-set.ts';
+import { staleTableMessage, type SidecarStates } from './sidecar-states.ts';
+
+export interface StatusMesh extends Federation {
+  readonly sidecars: SidecarStates;
+}
 
 /** The status of a MeshPolicy, without the times and generations of its conditions. */
 export interface PolicyStatus {
@@ -30,11 +35,24 @@ export function findEnforcementGap({ sidecar }: Pod): string | undefined {
     : undefined;
 }
 
-/** Computes a policy's status: the pods that it selects, and warnings where it is not fully effective. */
-export function policyStatus(mesh: Federation, policy: Policy, all: Iterable<Pod>): PolicyStatus {
+/** Returns false for a pod that accepts no connection yet, and gets the present policies before it does. It needs no proof. */
+export function mayAcceptCalls({ sidecar, addresses }: Pod): boolean {
+  if (sidecar === undefined || sidecar.hasStarted) return true;
+  return !sidecar.waitsForPolicy && addresses.length > 0;
+}
+
+/** Computes a policy's status: the pods that it selects, those whose sidecars have accepted it, and warnings where it is not fully effective. */
+export function policyStatus(mesh: StatusMesh, policy: Policy, all: Iterable<Pod>): PolicyStatus {
   const pods = [...all].filter(({ labels }) => matchesRequirements(policy.selector, labels));
   const enforceable = pods.filter((pod) => findEnforcementGap(pod) === undefined);
   const gaps = describePods(pods, findEnforcementGap);
+  const running = enforceable.filter(mayAcceptCalls);
+  const proofs = new Map(running.map((pod) => [pod, mesh.sidecars.findMissingProof(pod)]));
+  const unproved = policy.isEnforcing ? running.filter((pod) => proofs.get(pod)) : [];
+  const unprovedLines = describePods(unproved, (pod) => proofs.get(pod)?.message);
+  const reasons = new Set<string | undefined>(unproved.map((pod) => proofs.get(pod)?.reason));
+  if (gaps.length > 0) reasons.add('NotEnforced');
+  const stale = running.filter((pod) => mesh.sidecars.hasStaleTable(pod));
   const workloads = new Set(pods.map(({ workload }) => workload.replace(/.*?\//, '')));
   const foreign = foreignDomainsOf(
     mesh.trustDomain,
@@ -43,6 +61,8 @@ export function policyStatus(mesh: Federation, policy: Policy, all: Iterable<Pod
   const warnings = [
     ...policy.unresolved.map((caller) => `${caller} has no registered identity and allows nobody`),
     ...gaps,
+    ...describePods(stale, () => staleTableMessage),
+    ...findTooManyGrants(policy),
     ...describePods(enforceable, findBypass),
     ...describePods(foreign.length > 0 ? enforceable : [], (pod) =>
       pod.sidecar?.isFederated
@@ -56,11 +76,14 @@ export function policyStatus(mesh: Federation, policy: Policy, all: Iterable<Pod
   ];
   return {
     selectedPods: pods.length,
-    enforcedPods: policy.isEnforcing ? enforceable.length : 0,
+    enforcedPods: policy.isEnforcing ? running.length - unproved.length : 0,
     workloads: [...workloads].sort().slice(0, maxListed),
     warnings: warnings.slice(0, maxListed),
     conditions: [
-      { type: 'Enforced', ...enforcedCondition(policy, pods.length, gaps) },
+      {
+        type: 'Enforced',
+        ...enforcedCondition(policy, running.length, reasons, [...gaps, ...unprovedLines]),
+      },
       { type: 'Valid', ...validCondition(policy) },
     ],
   };
@@ -68,16 +91,26 @@ export function policyStatus(mesh: Federation, policy: Policy, all: Iterable<Pod
 
 type State = Omit<Condition, 'type'>;
 
-function enforcedCondition({ isEnforcing }: Policy, pods: number, gaps: readonly string[]): State {
+/** The reasons for which an enforcing policy is not in effect on a pod. The first that applies to any pod is shown. */
+const reasonsByWeight = ['NotEnforced', 'Rejected', 'AgentDisconnected', 'StaleTable', 'Pending'];
+
+function enforcedCondition(
+  { isEnforcing }: Policy,
+  runningPods: number,
+  reasons: ReadonlySet<string | undefined>,
+  lines: readonly string[],
+): State {
   if (!isEnforcing)
     return { status: 'False', reason: 'Audit', message: 'the policy denies nothing in mode Audit' };
-  if (pods === 0)
+  const reason = reasonsByWeight.find((one) => reasons.has(one));
+  if (reason !== undefined)
+    return { status: 'False', reason, message: lines.slice(0, maxListed).join('. ') };
+  if (runningPods === 0)
     return { status: 'False', reason: 'NoPods', message: 'podSelector matches no running pod' };
-  if (gaps.length > 0) return { status: 'False', reason: 'NotEnforced', message: gaps.join('. ') };
   return {
     status: 'True',
     reason: 'Enforced',
-    message: 'every selected pod has a sidecar that enforces policies',
+    message: 'the sidecar of every selected pod has accepted this generation',
   };
 }
 
@@ -85,6 +118,17 @@ function validCondition({ errors }: Policy): State {
   return errors.length === 0
     ? { status: 'True', reason: 'Valid', message: 'every field is understood' }
     : { status: 'False', reason: 'InvalidSpec', message: errors.join('. ').slice(0, 1024) };
+}
+
+function findTooManyGrants(policy: Policy): string[] {
+  const count = policy.rules.reduce(
+    (sum, { callers, ports }) => sum + callers.length * Math.max(1, ports.length),
+    0,
+  );
+  if (count <= maxCheapGrants) return [];
+  return [
+    `allows ${count} pairs of caller and port; above ${maxCheapGrants}, each change is costly for the sidecars. A rule without ports counts once for each caller`,
+  ];
 }
 
 function findBypass({ sidecar }: Pod): string | undefined {
@@ -145,3 +189,5 @@ function describePods(pods: readonly Pod[], find: (pod: Pod) => string | undefin
 }
 
 const maxListed = 32;
+/** Up to here, a change costs a sidecar under half a second of CPU; see docs/performance.md. */
+const maxCheapGrants = 2_000;

@@ -1,4 +1,8 @@
-import { hasRequestRules, type ResolvedPolicy } from '../../../mesh/policy/decision.ts';
+import {
+  hasRequestRules,
+  type ResolvedPolicy,
+  type ResolvedRule,
+} from '../../../mesh/policy/decision.ts';
 
 interface SizedPolicy extends ResolvedPolicy {
   readonly isEnforcing: boolean;
@@ -8,7 +12,7 @@ interface SizedPolicy extends ResolvedPolicy {
 
 /**
  * Sorts the policies of a namespace by name, and keeps the enforcing ones within one table row. A row above the 4 MiB of
- * an RPC message would stop the table for the whole cluster. A policy that does not fit allows nobody.
+ * an RPC message would stop the table for the whole cluster. A rule that does not fit allows nobody.
  */
 export function withinSizeLimit<T extends SizedPolicy>(policies: readonly T[]): T[] {
   let usedBytes = 0;
@@ -16,7 +20,7 @@ export function withinSizeLimit<T extends SizedPolicy>(policies: readonly T[]): 
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .map((policy) => {
       if (!policy.isEnforcing) return policy;
-      const fitted = usedBytes + policy.bytes <= maxBytes ? policy : emptied(policy, usedBytes);
+      const fitted = usedBytes + policy.bytes <= maxBytes ? policy : shrunk(policy, usedBytes);
       usedBytes += fitted.bytes;
       return fitted;
     });
@@ -33,21 +37,46 @@ export function findAuditGap(policies: readonly SizedPolicy[]): string | undefin
 
 /** Estimates the encoded size of a policy. Each caller counts once per port, because a sidecar has a filter chain for each pair. */
 export function bytesOf({ name, selector, rules }: ResolvedPolicy): number {
-  const repeated = rules.reduce(
-    (sum, { callers, ports }) =>
-      sum + JSON.stringify(callers).length * Math.max(0, ports.length - 1),
-    0,
+  return rules.reduce(
+    (sum, rule) => sum + bytesOfRule(rule),
+    JSON.stringify([name, selector]).length,
   );
-  return JSON.stringify([name, selector, rules]).length + repeated;
+}
+
+function bytesOfRule(rule: ResolvedRule): number {
+  const repeated = JSON.stringify(rule.callers).length * Math.max(0, rule.ports.length - 1);
+  return JSON.stringify(rule).length + repeated;
+}
+
+/** Returns the policy with as many of its rules as fit, the smallest first. The others keep their places, without callers. */
+function shrunk<T extends SizedPolicy>(policy: T, usedBytes: number): T {
+  const noRule = { callers: [], ports: [] };
+  const rules: ResolvedRule[] = policy.rules.map(() => noRule);
+  let bytes = bytesOf({ ...policy, rules });
+  if (usedBytes + bytes > maxBytes) return emptied(policy, usedBytes);
+  const bySize = policy.rules
+    .map((rule, index) => ({ rule, index, more: bytesOfRule(rule) - bytesOfRule(noRule) }))
+    .sort((a, b) => a.more - b.more);
+  const errors = [...policy.errors];
+  for (const { rule, index, more } of bySize) {
+    if (usedBytes + bytes + more > maxBytes) {
+      errors.push(`spec.rules[${index}]: ${tooLarge}; the rule allows nobody`);
+      continue;
+    }
+    rules[index] = rule;
+    bytes += more;
+  }
+  return { ...policy, rules, bytes, errors };
 }
 
 function emptied<T extends SizedPolicy>(policy: T, usedBytes: number): T {
   const keepsSelector = usedBytes <= maxBytesWithSelectors;
-  const error = `spec: the enforcing policies of the namespace exceed 2 MiB with their SPIFFE IDs; the policy ${keepsSelector ? '' : 'selects every pod of the namespace and '}allows nobody`;
+  const error = `spec: ${tooLarge}; the policy ${keepsSelector ? '' : 'selects every pod of the namespace and '}allows nobody`;
   const rest = { ...policy, selector: keepsSelector ? policy.selector : [], rules: [] };
   return { ...rest, bytes: bytesOf(rest), errors: [...policy.errors, error] };
 }
 
+const tooLarge = 'the enforcing policies of the namespace exceed 2 MiB with their SPIFFE IDs';
 const maxAuditedBytes = 1024 * 1024;
 const maxBytes = 2 * 1024 * 1024;
 const maxBytesWithSelectors = 3 * 1024 * 1024;

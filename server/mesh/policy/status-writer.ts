@@ -4,12 +4,11 @@ import type { Clock } from '../../../common/clock/clock.ts';
 import { KubeApiError, type KubeClient } from '../../../common/kube/kube-client.ts';
 import { isJsonObject } from '../../../common/text/json-object.ts';
 import { meshPoliciesPath } from '../../../mesh/policy/resource.ts';
-import type { Federation } from '../model/federation.ts';
 import type { MeshObjects } from '../model/mesh-objects.ts';
 import type { PolicySet } from './policy-set.ts';
-import { policyStatus } from './policy-status.ts';
+import { policyStatus, type StatusMesh } from './policy-status.ts';
 
-interface Mesh extends Federation {
+interface Mesh extends StatusMesh {
   readonly objects: MeshObjects;
   readonly policies: PolicySet;
 }
@@ -28,7 +27,8 @@ export class StatusWriter {
 
   /** Rejects with the first failure. That namespace is tried again by the next call, after all others. */
   async write(signal: AbortSignal): Promise<void> {
-    const { policies } = this.#mesh;
+    const { policies, sidecars } = this.#mesh;
+    for (const namespace of sidecars.changedNamespaces()) policies.staleStatuses.add(namespace);
     for (const namespace of [...policies.staleStatuses]) {
       policies.staleStatuses.delete(namespace);
       try {

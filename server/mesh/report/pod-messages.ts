@@ -2,7 +2,7 @@ import { selectPolicies } from '../../../mesh/policy/decision.ts';
 import type { ClusterMesh } from '../cluster-mesh.ts';
 import type { Pod } from '../model/facts.ts';
 import { knownConnections } from '../observations/connections.ts';
-import { findEnforcementGap, findOpenStart } from '../policy/policy-status.ts';
+import { findEnforcementGap, findOpenStart, mayAcceptCalls } from '../policy/policy-status.ts';
 import { isOutbound } from './connection-log.ts';
 import { plainAccess, unprotectedPorts, wantedMode } from './pod-mesh-status.ts';
 
@@ -28,15 +28,18 @@ export function podMessages(mesh: ClusterMesh, namespace: string) {
       hides_client_address:
         pod.sidecar?.protocol === 1 || (lastHiddenMs.get(pod.key) ?? -1) >= pod.createdMs,
       policy_warning: findPolicyWarning(mesh, pod) ?? '',
+      envoy_version: mesh.sidecars.find(pod)?.envoy_version ?? '',
       ...meshStatus,
     }));
 }
 
-function findPolicyWarning({ policies }: ClusterMesh, pod: Pod): string | undefined {
+function findPolicyWarning({ policies, sidecars }: ClusterMesh, pod: Pod): string | undefined {
   if (
     !selectPolicies(policies.of(pod.namespace), pod.labels).some(({ isEnforcing }) => isEnforcing)
   )
     return undefined;
   const gap = findEnforcementGap(pod);
-  return gap === undefined ? findOpenStart(pod) : `its policies are not enforced: ${gap}`;
+  if (gap !== undefined) return `its policies are not enforced: ${gap}`;
+  const missing = mayAcceptCalls(pod) ? sidecars.findMissingProof(pod) : undefined;
+  return missing ? `its policies may not be enforced: ${missing.message}` : findOpenStart(pod);
 }

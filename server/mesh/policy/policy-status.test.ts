@@ -1,0 +1,151 @@
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { policyKey } from '../../../mesh/destinations/table.ts';
+import { digestOfPolicies } from '../../../mesh/policy/digest.ts';
+import { meshPoliciesPath } from '../../../mesh/policy/resource.ts';
+import { meshService } from '../../../common/rpc/services/server-mesh.ts';
+import { meshPod, meshPolicy, meshWorld } from '../../../testkit/mesh/mesh-world.ts';
+import { objectOf } from '../../../testkit/server/registrar.ts';
+import { podMessages } from '../report/pod-messages.ts';
+import { policyStatus, type PolicyStatus } from './policy-status.ts';
+
+const policyOf = (generation: number, ...ports: number[]) => {
+  const policy = meshPolicy('shop/orders', [{ from: [{ serviceAccount: 'web' }], ports }]);
+  return { ...policy, metadata: { ...policy.metadata, generation } };
+};
+
+/** A strict pod under a policy, two servers, and an agent that talks to the second, which is not the leader. */
+async function shop(t: TestContext, pods = 1) {
+  const world = await meshWorld(t);
+  const second = await world.startServer();
+  const keys = Array.from({ length: pods }, (_, at) => `shop/orders-${at}`);
+  await world.after(
+    objectOf('ServiceAccount', 'shop/web'),
+    ...keys.map((key) => meshPod(key, { mode: 'strict' })),
+  );
+  await world.apply(policyOf(1, 80));
+  const nodeUid = second.objects.nodeUids.get('n1')!;
+  /** Returns the digest that an agent computes from the table that it is sent now. */
+  const digest = () => {
+    const { response } = meshService.WatchTable;
+    const rows = [second.builder.table.get(policyKey('shop'))!];
+    const [row] = response.decode(response.encode({ rows }).finish()).rows;
+    return digestOfPolicies(row!.enforced!.policies);
+  };
+  const report = (state: object = {}, isStale = false, reported = keys) => {
+    second.watches.set(nodeUid, new AbortController());
+    const accepted = { envoy_version: '1.40.2', accepted_policies: digest(), rejection: '' };
+    const sidecars = reported.map((pod) => ({ pod, ...accepted, ...state }));
+    second.sidecars.record(nodeUid, { sidecars, is_table_stale: isStale });
+  };
+  /** Returns the stored status, after checking that both servers compute the same. */
+  const status = async (afterMs = 7_000) => {
+    await world.clock.advance(afterMs);
+    const [own, other] = [world.mesh, second].map((mesh) =>
+      policyStatus(mesh, mesh.policies.of('shop')[0]!, mesh.objects.podsByNamespace.of('shop')),
+    );
+    assert.deepEqual(own, other);
+    const stored = world.cluster.find(meshPoliciesPath(''), 'shop/orders')?.status;
+    const { conditions, enforcedPods, warnings } = stored as unknown as PolicyStatus;
+    assert.equal(conditions[0].reason, own?.conditions[0].reason);
+    return { ...conditions[0], enforcedPods, warnings };
+  };
+  const disconnect = () => second.watches.delete(nodeUid);
+  const writes = () => world.cluster.requests.filter((one) => one.endsWith('/status')).length;
+  return { ...world, second, keys, digest, report, status, disconnect, writes };
+}
+
+test('a policy is not enforced while no agent is connected', async (t) => {
+  const { status, reason, enforcedPods } = await (await shop(t)).status();
+  assert.deepEqual([status, reason, enforcedPods], ['False', 'AgentDisconnected', 0]);
+});
+
+test('a policy is enforced when the sidecar has accepted its present generation, and no earlier one', async (t) => {
+  const { report, status, apply, mesh } = await shop(t);
+  report();
+  assert.partialDeepStrictEqual(await status(), { status: 'True', enforcedPods: 1 });
+  assert.equal(podMessages(mesh, 'shop')[0]?.envoy_version, '1.40.2');
+  // The third generation equals the first.
+  for (const policy of [policyOf(2, 81), policyOf(3, 80)]) {
+    await apply(policy);
+    assert.partialDeepStrictEqual(await status(), { reason: 'Pending', enforcedPods: 0 });
+  }
+  assert.match(podMessages(mesh, 'shop')[0]?.policy_warning ?? '', /has not accepted/);
+  report();
+  assert.partialDeepStrictEqual(await status(), { status: 'True', observedGeneration: 3 });
+});
+
+test("Envoy's rejection shows in the status, as printable text", async (t) => {
+  const { report, status } = await shop(t);
+  report({ accepted_policies: '', rejection: 'bad\u2028port' });
+  assert.partialDeepStrictEqual(await status(), {
+    reason: 'Rejected',
+    message: 'pod shop/orders-0: Envoy rejected the policies: bad port',
+  });
+});
+
+test('a sidecar that has left its agent, and an agent that has left its server, end the condition', async (t) => {
+  const { report, status, disconnect } = await shop(t);
+  report({}, false, []);
+  assert.match((await status()).message, /the sidecar is not connected to its agent/);
+  report();
+  assert.equal((await status()).status, 'True');
+  disconnect();
+  assert.match((await status(45_000)).message, /its agent is connected to no server/);
+});
+
+test('a stale table is a warning while the sidecar has the present policy, and the reason when it has not', async (t) => {
+  const { report, status } = await shop(t);
+  report({}, true);
+  const { reason, warnings } = await status();
+  assert.equal(reason, 'Enforced');
+  assert.match(warnings.join(), /orders-0: a server cannot follow the cluster/);
+  report({ accepted_policies: 'older' }, true);
+  assert.equal((await status()).reason, 'StaleTable');
+});
+
+test("an agent's report does not count for a pod of another node", async (t) => {
+  const { report, status, after, keys } = await shop(t);
+  await after(
+    objectOf('Node', 'n2'),
+    meshPod('shop/orders-far', { mode: 'strict', spec: { nodeName: 'n2' } }),
+  );
+  report({}, false, [...keys, 'shop/orders-far']);
+  assert.partialDeepStrictEqual(await status(), { status: 'False', enforcedPods: 1 });
+});
+
+test('a strict pod whose sidecar has not started does not hold up the condition', async (t) => {
+  const { report, status, after } = await shop(t);
+  await after(meshPod('shop/orders-new', { mode: 'strict', isReady: false, address: '10.0.0.9' }));
+  report();
+  assert.partialDeepStrictEqual(await status(), { status: 'True', enforcedPods: 1 });
+});
+
+test('a change that 200 sidecars accept one by one costs a few writes of the status', async (t) => {
+  const { report, status, apply, clock, keys, writes } = await shop(t, 200);
+  report();
+  await status();
+  const before = writes();
+  await apply(policyOf(2, 81));
+  for (let accepted = 1; accepted <= keys.length; accepted++) {
+    report({}, false, keys.slice(0, accepted));
+    await clock.advance(20);
+  }
+  assert.equal((await status()).enforcedPods, 200);
+  assert.ok(writes() - before <= 5, String(writes() - before));
+});
+
+test('the status warns of a policy with more than 2,000 grants', async (t) => {
+  const { status, apply } = await shop(t);
+  const withCallers = (count: number) => {
+    const from = Array.from({ length: count }, (_, at) => ({
+      spiffeID: `spiffe://far.test/${at}`,
+    }));
+    const ports = Array.from({ length: 100 }, (_, at) => at + 1);
+    return meshPolicy('shop/orders', [{ from, ports }]);
+  };
+  await apply(withCallers(20));
+  assert.doesNotMatch((await status()).warnings.join(), /pairs/);
+  await apply(withCallers(21));
+  assert.match((await status()).warnings.join(), /allows 2100 pairs of caller and port/);
+});

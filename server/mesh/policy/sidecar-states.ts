@@ -1,0 +1,143 @@
+/**
+ * Knows what each sidecar has accepted. Agents report that to their own server, which stores one row for each node. Every
+ * answer here is read from those rows, so all servers give the same one.
+ */
+import type { Clock } from '../../../common/clock/clock.ts';
+import { staleKey, type Table } from '../../../mesh/destinations/table.ts';
+import { selectPolicies } from '../../../mesh/policy/decision.ts';
+import { digestOfPolicies } from '../../../mesh/policy/digest.ts';
+import { printableRejection } from '../../../mesh/xds/delivery.ts';
+import {
+  sidecarReportMs,
+  type SidecarReport,
+  type SidecarState,
+} from '../../../mesh/xds/sidecar-report.ts';
+import type { Pod } from '../model/facts.ts';
+import type { MeshObjects } from '../model/mesh-objects.ts';
+import { hasHeartbeat } from '../observations/coverage.ts';
+import { namespaceOf } from '../observations/fact.ts';
+import type { ObservationMirror } from '../observations/observation-mirror.ts';
+import type { Policy, PolicySet } from './policy-set.ts';
+
+interface Mesh {
+  readonly objects: MeshObjects;
+  readonly observations: ObservationMirror;
+  readonly policies: PolicySet;
+  readonly builder: { readonly table: Table };
+  readonly clock: Clock;
+}
+
+/** Why it is not proved that a sidecar enforces its pod's present policies. `reason` is that of the condition `Enforced`. */
+export interface MissingProof {
+  readonly reason: 'Rejected' | 'AgentDisconnected' | 'StaleTable' | 'Pending';
+  readonly message: string;
+}
+
+export class SidecarStates {
+  readonly #mesh: Mesh;
+  /** By the list of a namespace's policies, which is replaced when one of them changes. */
+  readonly #wanted = new WeakMap<readonly Policy[], WeakMap<Pod, string>>();
+  /** The reports at the last call of `changedNamespaces`, by node. */
+  #seen = new Map<string, SidecarReport | undefined>();
+  #wasStale = false;
+
+  constructor(mesh: Mesh) {
+    this.#mesh = mesh;
+  }
+
+  /** Stores an agent's report. It counts only for the pods of that agent's node. */
+  record(nodeUid: string, { sidecars, is_table_stale: isStale }: SidecarReport): void {
+    const { observations, clock } = this.#mesh;
+    const bounded = sidecars.slice(0, maxSidecars).map((one) => ({
+      pod: one.pod.slice(0, maxPodKeyLength),
+      envoy_version: /^[\d.]{0,32}$/.exec(one.envoy_version)?.[0] ?? '',
+      accepted_policies: one.accepted_policies.slice(0, 32),
+      rejection: printableRejection(one.rejection),
+    }));
+    // The later time wins, and the clock of the agent's previous server may be ahead.
+    const previousMs = observations.find('sidecars', nodeUid)?.lastMs ?? 0;
+    observations.note(
+      { kind: 'sidecars', node: nodeUid, sidecars: bounded, is_table_stale: isStale },
+      { atMs: Math.max(Math.floor(clock.now()), previousMs + 1) },
+    );
+  }
+
+  /** Returns undefined unless the pod's sidecar is connected to an agent that reports. */
+  find(pod: Pod): SidecarState | undefined {
+    return this.#findReport(pod.node)?.sidecars.find((one) => one.pod === pod.key);
+  }
+
+  /** Returns true if a change of a policy cannot reach the pod, because its agent's server or this one has lost the cluster. */
+  hasStaleTable(pod: Pod): boolean {
+    return this.#isOwnTableStale || this.#findReport(pod.node)?.is_table_stale === true;
+  }
+
+  /** Returns undefined if the sidecar has accepted the present generation of each enforcing policy that selects its pod. */
+  findMissingProof(pod: Pod): MissingProof | undefined {
+    const { observations, clock } = this.#mesh;
+    const state = this.find(pod);
+    if (state?.accepted_policies === this.#wantedDigest(pod)) return undefined;
+    if (!hasHeartbeat(observations, pod.node, clock.now()))
+      return { reason: 'AgentDisconnected', message: 'its agent is connected to no server' };
+    if (this.#findReport(pod.node) === undefined)
+      return { reason: 'Pending', message: 'its agent has not reported, or is older than 0.4' };
+    if (state === undefined)
+      return { reason: 'AgentDisconnected', message: 'the sidecar is not connected to its agent' };
+    if (state.rejection !== '')
+      return { reason: 'Rejected', message: `Envoy rejected the policies: ${state.rejection}` };
+    if (this.hasStaleTable(pod)) return { reason: 'StaleTable', message: staleTableMessage };
+    return { reason: 'Pending', message: 'the sidecar has not accepted the present policies yet' };
+  }
+
+  /** Returns the namespaces for whose pods an answer may have changed since the last call, other than by a pod or a policy. */
+  changedNamespaces(): Iterable<string> {
+    const { nodeUids, namespaces } = this.#mesh.objects;
+    const before = this.#seen;
+    this.#seen = new Map(nodeUids.keys().map((node) => [node, this.#findReport(node)]));
+    const wasStale = this.#wasStale;
+    this.#wasStale = this.#isOwnTableStale;
+    if (wasStale !== this.#wasStale) return namespaces.keys();
+
+    const changed = new Set<string>();
+    for (const [node, report] of this.#seen) {
+      const previous = before.get(node);
+      if (previous === report) continue;
+      // A node that starts or stops reporting also concerns the pods that its reports lack.
+      if (previous === undefined || report === undefined) return namespaces.keys();
+      for (const { pod } of [...previous.sidecars, ...report.sidecars])
+        changed.add(namespaceOf(pod));
+    }
+    return changed;
+  }
+
+  get #isOwnTableStale(): boolean {
+    return this.#mesh.builder.table.get(staleKey) !== undefined;
+  }
+
+  /** A report counts while its agent is connected and repeats it. An agent that was rolled back to 0.3 does not. */
+  #findReport(node: string): SidecarReport | undefined {
+    const { objects, observations, clock } = this.#mesh;
+    const report = observations.find('sidecars', objects.nodeUids.get(node) ?? '');
+    const isRecent = clock.now() - (report?.lastMs ?? -Infinity) < 2 * sidecarReportMs;
+    return isRecent && hasHeartbeat(observations, node, clock.now()) ? report : undefined;
+  }
+
+  #wantedDigest(pod: Pod): string {
+    const policies = this.#mesh.policies.of(pod.namespace);
+    const digests = this.#wanted.get(policies) ?? new WeakMap<Pod, string>();
+    this.#wanted.set(policies, digests);
+    const digest =
+      digests.get(pod) ??
+      digestOfPolicies(selectPolicies(policies, pod.labels).filter((one) => one.isEnforcing));
+    digests.set(pod, digest);
+    return digest;
+  }
+}
+
+export const staleTableMessage =
+  'a server cannot follow the cluster, so changes to policies do not reach the pod';
+
+/** Far more than a kubelet runs. */
+const maxSidecars = 2_000;
+/** A namespace, a slash and a name. */
+const maxPodKeyLength = 63 + 1 + 253;
