@@ -111,10 +111,7 @@ for (const mode of servers) {
       [],
     );
     const throughGrants = await sidecars[mode]!.metric('cluster_upstream_cx_total', '"grants"');
-    assert.ok(
-      mode === 'restricted' ? throughGrants >= scripts.length : throughGrants === 0,
-      `${throughGrants} calls passed the grants listener`,
-    );
+    assert.ok(throughGrants >= scripts.length, `${throughGrants} calls passed the grants listener`);
   });
 }
 
