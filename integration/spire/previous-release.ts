@@ -36,7 +36,11 @@ export const lastRelease: Release = {
 };
 
 /** Every release. Add each new one. */
-export const releases: readonly Release[] = [previous, lastRelease];
+export const releases: readonly Release[] = [
+  previous,
+  lastRelease,
+  { version: '0.3.0', commit: '129df0ccd9b8e823a0779a6157852c5e4acc7664', schemaVersion: 8 },
+];
 
 /** Returns why the previous release is unavailable, or undefined. In CI a missing release is a failure, not a reason to skip. */
 export function whyNoPrevious(commit = previous.commit): string | undefined {

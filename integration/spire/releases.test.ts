@@ -1,4 +1,4 @@
-// Runs each earlier release of Sigil alongside the current one, as docs/upgrading.md promises.
+// Runs each earlier release of Sigil alongside the current one, as docs/upgrading.md promises. It does not need SPIRE.
 import assert from 'node:assert/strict';
 import { copyFileSync, cpSync, rmSync, writeFileSync } from 'node:fs';
 import { suite, test } from 'node:test';
@@ -6,13 +6,19 @@ import { withPostgres, type TestPostgres } from '../../testkit/database/postgres
 import { schemaVersion } from '../../server/datastore/postgres/migrations.ts';
 import { RunningAgent, startAgent } from '../harness/agent.ts';
 import { eventually, when } from '../harness/poll.ts';
-import { runCliOrFail } from '../harness/programs.ts';
-import { startServer, type RunningServer, type ServerOptions } from '../harness/server.ts';
+import { sigilPrograms } from '../harness/programs.ts';
+import { startServer, type RunningServer } from '../harness/server.ts';
 import { inWorkspace, type Workspace } from '../harness/workspace.ts';
-import { fetchChain, fetchIds, ours, ownSelector, spire } from './peers.ts';
 import { previousPrograms, releases, whyNoPrevious, type Release } from './previous-release.ts';
-
-const quickReload = 'experimental { cache_reload_interval = "1s" }';
+import {
+  authorities,
+  entry,
+  postgresOptions,
+  quickReload,
+  serialOf,
+  served,
+  svidOf,
+} from './releases-steps.ts';
 
 await withPostgres('an earlier release beside this one', (database) => {
   for (const release of releases) upgradeTests(database, release);
@@ -21,20 +27,13 @@ await withPostgres('an earlier release beside this one', (database) => {
 function upgradeTests(database: TestPostgres, previous: Release): void {
   const migrates = previous.schemaVersion < schemaVersion;
   const skip = whyNoPrevious(previous.commit) ?? false;
-  const onPostgres = (schema: string): Pick<ServerOptions, 'datastore' | 'settings'> => ({
-    datastore: [
-      'database_type = "postgres"',
-      `connection_string = "${database.socketString} search_path=${schema}"`,
-    ],
-    settings: [quickReload],
-  });
 
   void suite(`release ${previous.version}`, { concurrency: true, skip }, () => {
     test('old and new servers share one PostgreSQL, agents move between them, and a backup rolls back', () =>
       inWorkspace(async (workspace) => {
         const schema = await database.schemaName();
         const programs = previousPrograms(previous);
-        const store = onPostgres(schema);
+        const store = postgresOptions(database, schema);
         const old = await startServer(workspace, { programs, name: 'old', ...store });
         const agent = await startAgent(workspace, old, { programs, name: 'one' });
         await entry(old, agent, 'before');
@@ -64,12 +63,9 @@ function upgradeTests(database: TestPostgres, previous: Release): void {
         await served(fresh, 'for-fresh');
         const back = await move(workspace, fresh, old, { name: 'fresh' });
         await served(back, 'for-fresh');
-        const peer = await startAgent(workspace, next, { programs: spire, name: 'peer' });
-        await entry(old, peer, 'for-peer');
-        await served(peer, 'for-peer');
 
         // The older server stops serving an entry that the newer one deletes.
-        await operate(next, 'entry', 'delete', '-entryID', 'written-by-old');
+        await next.json('entry', 'delete', '-entryID', 'written-by-old');
         await served(late);
 
         // Once stopped, the older server refuses a newer schema with an explanation.
@@ -78,7 +74,7 @@ function upgradeTests(database: TestPostgres, previous: Release): void {
         await served(moved, 'before', 'written-by-next');
 
         // Roll back with the backup, which restores the state before the upgrade.
-        for (const one of [moved, back, peer, late]) await one.process.stop();
+        for (const one of [moved, back, late]) await one.process.stop();
         await next.process.stop();
         await database.restore(schema, backup);
         await old.start();
@@ -91,7 +87,7 @@ function upgradeTests(database: TestPostgres, previous: Release): void {
         inWorkspace(async (workspace) => {
           const schema = await database.schemaName();
           const programs = previousPrograms(previous);
-          const store = onPostgres(schema);
+          const store = postgresOptions(database, schema);
           const old = await startServer(workspace, { programs, name: 'old', ...store });
           const next = await startServer(workspace, {
             ...store,
@@ -147,7 +143,7 @@ function upgradeTests(database: TestPostgres, previous: Release): void {
       test(`${name}: renewal, restarts of both, and the agent replaced in place`, () =>
         inWorkspace(async (workspace) => {
           const old = previousPrograms(previous);
-          const [atServer, atAgent] = serverIsOld ? [old, ours] : [ours, old];
+          const [atServer, atAgent] = serverIsOld ? [old, sigilPrograms] : [sigilPrograms, old];
           // The agent's X509-SVID must outlive the restarts below, since its join token works once.
           const settings = [quickReload, 'agent_ttl = "120s"'];
           const server = await startServer(workspace, { programs: atServer, settings });
@@ -194,27 +190,6 @@ function upgradeTests(database: TestPostgres, previous: Release): void {
   }
 }
 
-async function entry(
-  server: RunningServer,
-  agent: RunningAgent,
-  name: string,
-  ttlSeconds = 0,
-): Promise<void> {
-  const ids = ['-entryID', name, '-spiffeID', `spiffe://demo.test/${name}`];
-  const more = ['-parentID', agent.nodeId, '-selector', ownSelector];
-  const ttl = ['-x509SVIDTTL', String(ttlSeconds)];
-  await operate(server, 'entry', 'create', ...ids, ...more, ...ttl);
-}
-
-function served(agent: RunningAgent, ...names: readonly string[]): Promise<true> {
-  const ids = names.map((name) => `spiffe://demo.test/${name}`);
-  return eventually(
-    `the workload gets ${names.join(' ') || 'nothing'}`,
-    async () => when(JSON.stringify(await fetchIds(agent, spire.agent)) === JSON.stringify(ids)),
-    { everyMs: 200 },
-  );
-}
-
 /** Restarts the agent against another server, with the same data directory. */
 async function move(
   workspace: Workspace,
@@ -226,28 +201,4 @@ async function move(
   const moved = new RunningAgent(workspace, server, options);
   await moved.start();
   return moved;
-}
-
-async function authorities(server: RunningServer): Promise<string[]> {
-  const bundle = (await operate(server, 'bundle', 'show')) as {
-    x509_authorities: { asn1: string }[];
-  };
-  return bundle.x509_authorities.map(({ asn1 }) => asn1).sort();
-}
-
-/** Uses SPIRE's CLI, which starts in a fraction of the time that Sigil's takes. */
-async function operate(server: RunningServer, ...command: readonly string[]): Promise<unknown> {
-  const where = ['-socketPath', server.socketPath, '-output', 'json'];
-  return JSON.parse(await runCliOrFail([...spire.server, ...command, ...where])) as unknown;
-}
-
-function svidOf(agent: RunningAgent): Promise<string | undefined> {
-  return fetchChain(agent, spire.agent);
-}
-
-async function serialOf(server: RunningServer): Promise<string | undefined> {
-  const { agents } = (await operate(server, 'agent', 'list')) as {
-    agents: { x509svid_serial_number: string }[];
-  };
-  return agents[0]?.x509svid_serial_number;
 }
