@@ -181,6 +181,9 @@ function withoutKubelet(): K8sInstance {
   };
 }
 
-/** The poll interval while there are listeners and no push source. */
-const watchIntervalMs = 5_000;
+/**
+ * The poll interval while there are listeners and no push source. Streams must follow a pod within 5 s, which includes the
+ * request and a new attestation.
+ */
+export const watchIntervalMs = 4_500;
 const maxPodsApiMessageBytes = 64 * 1024 * 1024;
