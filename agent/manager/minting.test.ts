@@ -319,7 +319,7 @@ test('Minter serves an SVID exactly while it is valid when the wall clock jumps 
   assert.deepEqual(served, [0, 1, 0, 0, 1]);
 });
 
-test('Minter signs an entry again immediately when it changed during signing', async (t) => {
+test('Minter signs an entry again within a second when it changed during signing', async (t) => {
   const { add, clock, watch, world } = createWorld(t);
   let changes = 1;
   world.answer = (requests) => {
@@ -335,7 +335,7 @@ test('Minter signs an entry again immediately when it changed during signing', a
   assert.equal(world.batches.length, 2);
 });
 
-test('Minter re-signs immediately when the authority is tainted during signing, then every ten minutes', async (t) => {
+test('Minter re-signs within a second when the authority is tainted during signing, then every ten minutes', async (t) => {
   const { add, cache, clock, watch, world } = createWorld(t);
   const taint = () => {
     const own = cache.bundle;

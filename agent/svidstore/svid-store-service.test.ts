@@ -202,7 +202,7 @@ test('SvidStoreService tries once to delete a moved entry from its old location,
   await fixture.stop();
 });
 
-test('SvidStoreService waits for an X509-SVID, backs off after a failed put, and retries immediately on a change', async () => {
+test('SvidStoreService waits for an X509-SVID, backs off after a failed put, and retries within a second of a change', async () => {
   const fixture = new Fixture();
   const waiting = recordOf('a', { svid: undefined });
   fixture.records = [waiting];

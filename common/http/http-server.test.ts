@@ -68,7 +68,7 @@ test('createHttpServer rejects an oversized body or header', async () => {
   });
 });
 
-test('HttpServer.close closes open and idle connections immediately', async () => {
+test('HttpServer.close closes open and idle connections', async () => {
   const server = await createHttpServer({
     host: '127.0.0.1',
     port: 0,

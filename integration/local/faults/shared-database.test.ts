@@ -39,7 +39,7 @@ test('a backup succeeds while the server holds the file', async () => {
   assert.ok(existsSync(join(folder, 'datastore.sqlite3')));
 });
 
-test('the second server starts on the file immediately after the first is killed', async () => {
+test('the second server starts on the file after the first is killed', async () => {
   await first.process.stop('SIGKILL');
   await second.start();
   await second.process.stop();

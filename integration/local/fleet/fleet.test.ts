@@ -44,7 +44,7 @@ const reporting = (server: RunningServer, count: number) =>
     return reported.length === count && haveEvidence ? reported : undefined;
   });
 
-test('agents enrolled with one cluster token report, and an evicted one is refused immediately', async () => {
+test('agents enrolled with one cluster token report, and an evicted one is refused', async () => {
   await inWorkspace(async (workspace) => {
     const server = await startFleetServer(workspace);
     const made = ['enrollment', 'token', 'create', '-maxUses', '2', '-ttl', '10m'];

@@ -127,7 +127,7 @@ test('a new root of a federated trust domain is trusted soon', async () => {
   }
 });
 
-test('removing federation from an entry withdraws the trust immediately, without a request from Envoy', async () => {
+test('removing federation from an entry withdraws the trust without a request from Envoy', async () => {
   for (const [apiType, { admin, ports }] of envoys) {
     const pushed = await admin.sum('^sds\\.ALL\\.update_success$');
     await server.json(

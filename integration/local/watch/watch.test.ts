@@ -143,7 +143,7 @@ test('the watch resumes after the server is killed and restarted', async (t) => 
   t.diagnostic(`created to served after the restart: ${summary([tookMs])}`);
 });
 
-test('an evicted agent is notified immediately', async (t) => {
+test('an evicted agent is notified before its next poll', async (t) => {
   const { agents } = (await server.json('agent', 'list')) as {
     agents: { id: { trust_domain: string; path: string } }[];
   };
