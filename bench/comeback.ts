@@ -5,7 +5,13 @@
 // `serverload` simulates the 500 agents, each with its own address and ten X509-SVIDs to fetch.
 // `sdsload` simulates the Envoys, with two streams each. They share five real agents that restart
 // at the same moment.
+//
+// Those clients come back when told to. `redial` measures how soon 500 channels of the agent's own
+// client find a restarted server, and how they spread.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { dialTls } from '../common/rpc/client/rpc-channel.ts';
+import { agentCalls } from '../common/rpc/services/agent-calls.ts';
 import { startAgent, type RunningAgent } from '../integration/harness/agent.ts';
 import { eventually, when } from '../integration/harness/poll.ts';
 import { accepts, type Programs } from '../integration/harness/programs.ts';
@@ -20,8 +26,10 @@ const { values: options } = parseArgs({ options: { spire: { type: 'boolean', def
 const [simulatedAgents, realAgents, envoys] = [500, 5, 5000];
 const load = buildLoad();
 
-const sigil = await inWorkspace((workspace) => storm(workspace, buildPrograms()));
+const built = buildPrograms();
+const sigil = await inWorkspace((workspace) => storm(workspace, built));
 console.log('sigil', sigil);
+console.log('redial', await inWorkspace((workspace) => redial(workspace, built)));
 if (sigil.refused.length > 0) process.exitCode = 1;
 if (options.spire) {
   const { spire } = await import('../integration/spire/peers.ts');
@@ -62,6 +70,30 @@ async function storm(workspace: Workspace, programs: Programs) {
     refused: [back, ...nodes].flatMap(({ errors, error_text: text }) =>
       Object.entries(errors).map(([code, count]) => `${count} ${code}: ${text ?? ''}`),
     ),
+  };
+}
+
+async function redial(workspace: Workspace, programs: Programs) {
+  const server = await startServer(workspace, { programs, logLevel: 'WARN' });
+  const connectedMs: number[] = [];
+  const options = {
+    ...{ host: '127.0.0.1', port: server.port, verifyServer: () => undefined },
+    onConnected: () => connectedMs.push(performance.now()),
+  };
+  const channels = Array.from({ length: simulatedAgents }, () => dialTls(options));
+  workspace.defer(() => channels.forEach((channel) => channel.close()));
+  for (const channel of channels) await channel.unary(agentCalls.GetBundle, {});
+  await server.process.stop('SIGKILL');
+  // The pause between two attempts reaches its maximum.
+  await sleep(10_000);
+  connectedMs.length = 0;
+  await timeStart(load, server, () => server.launch());
+  const healthyMs = performance.now();
+  await eventually('all channels are back', () => when(connectedMs.length === channels.length));
+  const bySecond = Map.groupBy(connectedMs, (ms) => Math.floor((ms - healthyMs) / 1000));
+  return {
+    all_back_s: Math.round(Math.max(...connectedMs) - healthyMs) / 1000,
+    most_in_a_second: Math.max(...bySecond.values().map(({ length }) => length)),
   };
 }
 

@@ -165,6 +165,17 @@ test('ServerWatch logs a missing Watch API once when the server closes connectio
   assert.deepEqual(lines, ['info: Server does not support change notifications; polling']);
 });
 
+test('ServerWatch retries a lost watch at once after a reconnect', async (t) => {
+  const { clock, last, times, watch } = createWorld(t);
+  watch.connected();
+  await settle();
+  last().fail(away);
+  await clock.advance(100);
+  watch.reconnected();
+  await settle();
+  assert.deepEqual(times(), [0, 100]);
+});
+
 test('ServerWatch retries a lost watch with backoff, and resets the backoff when it recovers', async (t) => {
   const { attempts, clock, last, times, watch } = createWorld(t);
   watch.connected();

@@ -41,8 +41,6 @@ export class ServerWatch {
   readonly #backoff: Backoff;
   readonly #random: RandomUnit;
   #isServerUnreachable = false;
-  /** Whether the server lacks the Watch API. */
-  #isUnserved = false;
   /** Whether the missing Watch API has been logged. It is logged again only after an outage. */
   #isUnservedLogged = false;
   #isOpen = false;
@@ -66,9 +64,9 @@ export class ServerWatch {
     this.#alarm.ring();
   }
 
-  /** After a reconnect, asks a server without the Watch API again: it may have been upgraded. */
+  /** Retries at once after a reconnect: the server is back, and one without the Watch API may have been upgraded. */
   reconnected(): void {
-    if (!this.#isUnserved || this.#attempt !== undefined) return;
+    if (this.#attempt !== undefined) return;
     // Keeps `serverAnswered` from ringing again.
     this.#isServerUnreachable = false;
     this.#alarm.ring();
@@ -104,7 +102,6 @@ export class ServerWatch {
     let notices = 0;
     const onNotice = () => {
       this.#isOpen = true;
-      this.#isUnserved = false;
       if (notices++ === 0) log.debug('Watching the server for changes');
       else log.debug('Received a change notification from the server');
       onChange();
@@ -145,7 +142,6 @@ export class ServerWatch {
         if (!this.#isUnservedLogged)
           this.#options.log.info('Server does not support change notifications; polling');
         this.#isUnservedLogged = true;
-        this.#isUnserved = true;
         return foreverMs;
       case 'lost':
         // A restarting server loses all its agents at once, so spread their reconnects over a

@@ -43,7 +43,7 @@ export interface TlsDialOptions extends DialOptions {
   /** Called for each handshake. Returns undefined to send no client certificate. */
   readonly credentials?: () => TlsCredentials | undefined;
   readonly verifyServer: VerifyServer;
-  /** Called for every connection to a verified server. */
+  /** Called for every connection to a verified server, once calls can use it. */
   readonly onConnected?: () => void;
   readonly clock?: Clock;
 }
@@ -58,7 +58,8 @@ export function dialUnix(path: string, options: DialOptions = {}): RpcChannel {
 
 /**
  * Creates a TLS channel, which connects on the first call and balances round-robin over the host's
- * addresses. If `verifyServer` throws, calls fail with that error's code.
+ * addresses. If `verifyServer` throws, calls fail with that error's code. While the server is down,
+ * the channel dials it at least every 2.5 s, also if it gets no answer.
  */
 export function dialTls(options: TlsDialOptions): RpcChannel {
   const { host, port, verifyServer, credentials = () => undefined, clock = systemClock } = options;
@@ -66,9 +67,15 @@ export function dialTls(options: TlsDialOptions): RpcChannel {
   const target = `dns:${hostAndPort(host, port)}`;
   return new GrpcChannel(() => {
     const handshakeMs = defaultLimits.tlsHandshakeMs;
-    const common = { host, credentials, verifyServer, onConnected, clock, handshakeMs };
+    // Until the HTTP/2 handshake is over, a new call still fails with the last attempt's error.
+    const onVerified = (): void =>
+      client.waitForReady(systemClock.now() + handshakeMs, (error) => {
+        if (error === undefined) onConnected();
+      });
+    const common = { host, port, credentials, verifyServer, onVerified, clock, handshakeMs };
     const tls = new TlsChannelCredentials(common);
-    return { client: new Client(target, tls, clientOptions(options)), connectErrors: tls };
+    const client = new Client(target, tls, clientOptions(options));
+    return { client, connectErrors: tls };
   });
 }
 
@@ -203,7 +210,8 @@ function clientOptions(options: DialOptions): ClientOptions {
     'grpc.use_local_subchannel_pool': 1,
     'grpc.max_receive_message_length': options.maxMessageBytes ?? defaultLimits.maxMessageBytes,
     'grpc.initial_reconnect_backoff_ms': options.firstRedialMs ?? 200,
-    'grpc.max_reconnect_backoff_ms': options.maxRedialMs ?? 5000,
+    // grpc-js varies each pause by 20 %, which spreads the agents of a restarted server.
+    'grpc.max_reconnect_backoff_ms': options.maxRedialMs ?? 2000,
     // Re-resolve sooner than the default 30 s, so that a moved server's new address is found.
     'grpc.dns_min_time_between_resolutions_ms': 5000,
     // Do not look up TXT records; SPIRE's agent does not either.

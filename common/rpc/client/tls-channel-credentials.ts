@@ -4,6 +4,7 @@ import { CallCredentials, ChannelCredentials, type experimental } from '@grpc/gr
 import type { Clock } from '../../clock/clock.ts';
 import { SpiffeError } from '../../errors/spiffe-error.ts';
 import { presentedChain } from '../presented-chain.ts';
+import { limitConnectTime } from './connect-timeout.ts';
 import type { ConnectErrorSource } from './rpc-error.ts';
 import type { TlsCredentials } from '../server/tls-listener.ts';
 
@@ -12,10 +13,11 @@ export type VerifyServer = (chainDer: readonly Uint8Array[]) => void;
 
 interface ServerVerification {
   readonly host: string;
+  readonly port: number;
   /** Called for each handshake. Returns undefined to send no client certificate. */
   readonly credentials: () => TlsCredentials | undefined;
   readonly verifyServer: VerifyServer;
-  readonly onConnected: () => void;
+  readonly onVerified: () => void;
   readonly clock: Clock;
   readonly handshakeMs: number;
 }
@@ -49,9 +51,14 @@ export class TlsChannelCredentials extends ChannelCredentials implements Connect
   }
 
   override _createSecureConnector(): experimental.SecureConnector {
+    const { port, clock } = this.#options;
     return {
       connect: (socket) => this.#secure(socket),
-      waitForReady: () => Promise.resolve(),
+      // grpc-js calls this just before each TCP connect.
+      waitForReady: () => {
+        limitConnectTime(port, clock);
+        return Promise.resolve();
+      },
       getCallCredentials: () => CallCredentials.createEmpty(),
       destroy: () => undefined,
     };
@@ -70,7 +77,7 @@ export class TlsChannelCredentials extends ChannelCredentials implements Connect
       this.#error = error instanceof SpiffeError ? error : unexpected(error);
       throw this.#error;
     }
-    this.#options.onConnected();
+    this.#options.onVerified();
     return { socket: secured, secure: true };
   }
 }
