@@ -49,11 +49,16 @@ export const scopeAnnotation = 'sigil/mesh-namespaces';
 export const scopePattern = /^\s*([-a-z\d]+\s*(,\s*[-a-z\d]+\s*)*)?$/;
 export const recordVariable = 'SIGIL_SIDECAR';
 
-const portRanges = z.array(z.tuple([z.int(), z.int()]).readonly()).readonly();
+/** The pod's creator can write any record. The limits admit every record that a webhook has written. */
+const port = z.int().min(1).max(65_535);
+const portRanges = z
+  .array(z.tuple([port, port]).readonly())
+  .max(1024)
+  .readonly();
 const recordSchema = z.object({
-  version: z.string().max(64),
+  version: z.string().regex(/^[!-~]{0,64}$/),
   mode: z.enum(['permissive', 'strict']),
-  identity: z.string().max(2048),
+  identity: z.string().regex(/^[!-~]{0,2048}$/),
   rules: z.enum(['init', 'cni']),
   /** Inbound ports that take no mTLS. */
   plainPorts: portRanges,
@@ -64,17 +69,23 @@ const recordSchema = z.object({
   /** Ports of a strict pod that also accept plaintext clients. */
   permissivePorts: portRanges.default([]),
   /** Ports whose requests the sidecar reads. */
-  httpPorts: z.array(z.int()).readonly().default([]),
+  httpPorts: z.array(port).max(sidecar.maxHttpPorts).readonly().default([]),
   /** True when the pod accepts no connection before the agent has sent its policies. */
   waitsForPolicy: z.boolean().default(false),
   /** Present when the sidecar also verifies callers of federated trust domains. */
   isFederated: z.literal(true).optional(),
   /** Outbound calls to these ports and networks bypass the sidecar. */
   bypassPorts: portRanges,
-  bypassNetworks: z.array(z.union([z.cidrv4(), z.cidrv6()])).readonly(),
+  bypassNetworks: z
+    .array(z.union([z.cidrv4(), z.cidrv6()]))
+    .max(256)
+    .readonly(),
   /** By `CONTAINER/PROBE`: each probe's target before the webhook pointed it at the sidecar. */
   originals: z.record(z.string(), z.record(z.string(), z.unknown())),
 });
+
+/** Linux starts no program with a longer variable. */
+const maxRecordLength = 128 * 1024;
 
 /** What the webhook did to a pod. It is stored in an environment variable of the sidecar, because an annotation can be edited or dropped. */
 export type SidecarRecord = z.output<typeof recordSchema>;
@@ -82,8 +93,9 @@ export type SidecarRecord = z.output<typeof recordSchema>;
 export function findRecord({ spec }: PodObject): SidecarRecord | undefined {
   const proxy = spec?.initContainers?.find(({ name }) => name === sidecar.container);
   const text = proxy?.env?.find(({ name }) => name === recordVariable)?.value;
+  if (text === undefined || text.length > maxRecordLength) return undefined;
   try {
-    return text === undefined ? undefined : recordSchema.parse(JSON.parse(text));
+    return recordSchema.parse(JSON.parse(text));
   } catch {
     // The pod's creator can put anything in the variable.
     return undefined;

@@ -1,12 +1,14 @@
-/** Splits items into pages well below a client's receive limit. Yields at least one page. */
+/** Splits items into pages well below a client's receive limit. A larger item gets a page of its own. Yields at least one page. */
 export function* pagesOf<T>(items: readonly T[]): Generator<T[]> {
   let [page, size]: [T[], number] = [[], 0];
   for (const item of items) {
+    const bytes = JSON.stringify(item).length;
+    if (size > 0 && size + bytes > pageBytes) {
+      yield page;
+      [page, size] = [[], 0];
+    }
     page.push(item);
-    size += JSON.stringify(item).length;
-    if (size < pageBytes) continue;
-    yield page;
-    [page, size] = [[], 0];
+    size += bytes;
   }
   yield page;
 }

@@ -8,6 +8,7 @@ import { checkWorkload } from '../entries/entry-rules.ts';
 /** The `mesh` block of a registered cluster, see docs/mesh.md. */
 export const meshBlockSchema = z.strictObject({
   manifests: z.array(z.string().min(1)).default([]),
+  legacy_sidecars: z.boolean().default(true),
   service: z
     .record(
       z.string().regex(/^[-a-z\d]+\/[-a-z\d]+$/, 'must be NAMESPACE/NAME'),
@@ -23,6 +24,8 @@ export const meshBlockSchema = z.strictObject({
 export interface MeshSettings {
   /** Folders of MeshWorkload and MeshPolicy files. */
   readonly manifests?: readonly string[];
+  /** False if other pods do not adapt to sidecars of version 0.2. */
+  readonly supportsLegacySidecars?: boolean;
   /** By `NAMESPACE/NAME` of a Service. */
   readonly services: ReadonlyMap<string, NamedService>;
 }
@@ -56,7 +59,11 @@ export function resolveMesh(
     const isForeign = domain !== trustDomain;
     return [key, { ids, isForeign, addresses: addresses.map(canonical), ports }] as const;
   });
-  return { manifests: block.manifests, services: new Map(services) };
+  return {
+    manifests: block.manifests,
+    supportsLegacySidecars: block.legacy_sidecars,
+    services: new Map(services),
+  };
 }
 
 function canonical(address: string): string {

@@ -67,8 +67,8 @@ export class ClusterMesh {
   readonly client: ClusterRegistrar['client'];
   readonly retentionMs: number;
   readonly observations: ObservationMirror;
-  readonly objects = new MeshObjects();
-  readonly connections = new ConnectionLog(this.objects);
+  readonly objects: MeshObjects;
+  readonly connections: ConnectionLog;
   readonly builder: TableBuilder;
   readonly callers: CallerIndex;
   readonly policies: PolicySet;
@@ -92,6 +92,8 @@ export class ClusterMesh {
     this.clock = clock;
     this.client = registrar.client;
     this.retentionMs = registrar.settings.observationRetentionMs;
+    this.objects = new MeshObjects(settings.supportsLegacySidecars);
+    this.connections = new ConnectionLog(this.objects);
     this.observations = new ObservationMirror({
       cluster: this.name,
       store,

@@ -5,6 +5,7 @@ import {
   legacyMeshPod,
   meshNamespace,
   meshPod,
+  meshPolicy,
   meshService,
   meshWorld,
 } from '../../testkit/mesh/mesh-world.ts';
@@ -75,6 +76,24 @@ test('one pod without a sidecar makes a Service plaintext immediately, until a s
   assert.deepEqual(await after(meshPod('shop/orders-3', { mode: 'strict' })), served);
 });
 
+test('a pod without a sidecar does not make a Service plaintext while the policy of a ready pod denies plaintext', async (t) => {
+  const { after, apply } = await meshWorld(t);
+  await after(
+    orders,
+    meshPod('shop/orders-1'),
+    meshPod('shop/orders-2', { mode: 'none', isReady: false }),
+  );
+  for (const [rules, mode, table] of [
+    [[{ from: [{ serviceAccount: 'web' }] }], 'Enforce', served],
+    [[{ from: [{ plaintext: true }], ports: [8080] }], 'Enforce', {}],
+    [[{ from: [{ plaintext: true }], ports: [9090] }], 'Enforce', served],
+    [[], 'Audit', {}],
+  ] as const) {
+    await apply(meshPolicy('shop/orders', rules, { mode }));
+    assert.deepEqual(await after(), table, JSON.stringify(rules));
+  }
+});
+
 test('a terminating pod without a sidecar keeps a Service plaintext until the pod is gone', async (t) => {
   const { after, remove } = await meshWorld(t);
   const metadata = { deletionTimestamp: '2026-01-01T00:00:00Z' };
@@ -125,6 +144,21 @@ test('a permissive server-first port uses mTLS unless a 0.2 sidecar runs, and an
   remove('Pod', 'shop/old-1');
   assert.deepEqual(await after(), both);
   assert.deepEqual(state(), [true, '9090']);
+});
+
+test('with legacy_sidecars off, a pod that claims a sidecar of 0.2 changes only its own row', async (t) => {
+  const { after, mesh } = await meshWorld(t, { legacy_sidecars: false });
+  await after(
+    meshPod('shop/db-1', { address: '10.0.0.1' }),
+    meshPod('shop/old-1', { address: '10.0.0.2', record: { protocol: 1 } }),
+  );
+  const { table } = mesh.builder;
+  assert.ok(table.get(markedKey));
+  assert.deepEqual(
+    ['10.0.0.1', '10.0.0.2'].map((address) => table.get(podKey(address))?.pod?.plaintext_ports),
+    ['', '21,22,25,110,143,587,3306,4222,4444'],
+  );
+  assert.match([...mesh.meshStatuses()].at(-1)?.[1].message ?? '', /legacy_sidecars is off/);
 });
 
 test('with sigil/server-first-ports=none, a permissive server-first port uses mTLS even while a 0.2 sidecar runs', async (t) => {

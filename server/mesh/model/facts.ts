@@ -70,6 +70,7 @@ export interface Service {
   readonly kind: 'service';
   readonly key: string;
   readonly namespace: string;
+  readonly createdMs: number;
   readonly selector: Labels;
   /** Its ClusterIPs; empty if it is headless. */
   readonly addresses: readonly string[];
@@ -84,19 +85,20 @@ export interface Service {
 }
 
 /**
- * Parses a namespace. A malformed scope annotation is ignored, because calls outside a scope are sent in plaintext.
+ * Parses a namespace. A scope annotation that is malformed or too long is ignored, because calls outside a scope are sent in plaintext.
  */
 export function readNamespace({
   metadata: { name, labels, annotations },
 }: KubeObject): MeshNamespace {
   const limit = annotations?.[scopeAnnotation];
-  const isLimited = limit !== undefined && scopePattern.test(limit);
+  const others = limit?.match(/[^\s,]+/g) ?? [];
+  const isLimited = limit !== undefined && others.length <= maxListed && scopePattern.test(limit);
   return {
     mode: findMode(labels),
     labelError: findLabelError(name, labels),
     needsCniPlugin: findRestrictiveLevel(labels) !== undefined,
     openPorts: findOpenPorts(annotations),
-    scope: isLimited ? [name, ...(limit.match(/[^\s,]+/g) ?? [])] : undefined,
+    scope: isLimited ? [name, ...others] : undefined,
   };
 }
 
@@ -105,10 +107,11 @@ function findOpenPorts(annotations: Labels = {}): PortRange[] | undefined {
     (key) => annotations[key] ?? [],
   );
   if (texts.length === 0) return undefined;
-  return [...texts.join().matchAll(/(\d+)(?:-(\d+))?/g)].map(([, first, last = first]) => [
-    Number(first),
-    Number(last),
-  ]);
+  const ranges = texts
+    .join()
+    .matchAll(/(\d+)(?:-(\d+))?/g)
+    .take(maxListed);
+  return [...ranges].map(([, first, last = first]) => [Number(first), Number(last)]);
 }
 
 interface PodStatus {
@@ -165,6 +168,7 @@ export function readPod(key: string, object: KubeObject): Pod | undefined {
     otherPorts: [...(spec.containers ?? []), ...(spec.initContainers ?? [])]
       .flatMap(({ ports = [] }) => ports)
       .filter(({ protocol = 'TCP' }) => protocol !== 'TCP')
+      .slice(0, maxListed)
       .map(({ protocol, containerPort }) => `${protocol} ${containerPort}`),
     openPorts: findOpenPorts(object.metadata.annotations),
     isExternal: findExternal(object) !== undefined,
@@ -192,11 +196,11 @@ function findBlockedStart({ metadata, status = {} }: KubeObject): BlockedStart |
 }
 
 /**
- * Replaces slashes and all but visible ASCII. Kubernetes accepts any text in an owner reference, and a line break would let a
- * pod's creator add lines to the policies that `policy suggest` prints.
+ * Cuts text to the length of a name, and replaces slashes and all but visible ASCII. Kubernetes accepts any text in an owner
+ * reference.
  */
 function nameSegment(text: string): string {
-  return text.replaceAll(/[^!-~]|\//gu, '_');
+  return text.slice(0, 253).replaceAll(/[^!-~]|\//gu, '_');
 }
 
 interface ServiceSpec {
@@ -240,12 +244,15 @@ export function readService(key: string, { metadata, spec, status }: KubeObject)
     kind: 'service',
     key,
     namespace: metadata.namespace ?? '',
+    createdMs: Date.parse(metadata.creationTimestamp ?? '') || 0,
     selector: type === 'ExternalName' ? {} : selector,
     addresses: clusterIPs.filter((address) => address !== 'None'),
     ports: tcpPorts,
-    otherPorts: ports.flatMap(({ protocol = 'TCP', port, targetPort = port }) =>
-      protocol === 'TCP' || typeof targetPort === 'string' ? [] : `${protocol} ${targetPort}`,
-    ),
+    otherPorts: ports
+      .flatMap(({ protocol = 'TCP', port, targetPort = port }) =>
+        protocol === 'TCP' || typeof targetPort === 'string' ? [] : `${protocol} ${targetPort}`,
+      )
+      .slice(0, maxListed),
     nodePorts: ports.flatMap(({ protocol = 'TCP', nodePort }) =>
       protocol === 'TCP' ? (nodePort ?? []) : [],
     ),
@@ -256,3 +263,6 @@ export function readService(key: string, { metadata, spec, status }: KubeObject)
     scrapedPorts: scrape === 'true' ? scraped : [],
   };
 }
+
+/** The limit for the items of an annotation, and for the ports that only reports name. */
+const maxListed = 1_024;

@@ -20,6 +20,7 @@ export class MeshObjects {
   readonly pods = new Map<string, Pod>();
   readonly podsByNamespace = new Groups<Pod>();
   readonly services = new Map<string, Service>();
+  readonly servicesByNamespace = new Groups<Service>();
   readonly nodeUids = new Map<string, string>();
   /** The nodes whose kubelet has no native sidecars. */
   readonly oldNodes = new Set<string>();
@@ -33,18 +34,23 @@ export class MeshObjects {
   readonly #ids = new Map<string, readonly string[]>();
   readonly #subjectsById = new Groups<string>();
   readonly #byAddress = new Groups<Pod | Service>();
-  /** Services by node port, and by `ADDRESS PORT` for their external addresses. */
+  /** Services by node port, and by external address. */
   readonly #exposed = new Groups<Service>();
   readonly #podsByLabel = new Groups<Pod>();
   readonly #sidecarsByAccount = new Groups<Pod>();
   /** Each Service, indexed by one label of its selector. */
   readonly #servicesByLabel = new Groups<Service>();
 
+  readonly supportsLegacySidecars: boolean;
   #legacySidecars = 0;
 
-  /** True while a sidecar of version 0.2 runs, whose mTLS connections carry no mark. */
+  constructor(supportsLegacySidecars = true) {
+    this.supportsLegacySidecars = supportsLegacySidecars;
+  }
+
+  /** True while other pods adapt to a sidecar of version 0.2, whose mTLS connections carry no mark. */
   get hasLegacySidecars(): boolean {
-    return this.#legacySidecars > 0;
+    return this.supportsLegacySidecars && this.#legacySidecars > 0;
   }
 
   /** Stores the current version of an object; undefined means that it was deleted. */
@@ -83,6 +89,12 @@ export class MeshObjects {
       .filter((id) => sidecar?.identity === 'default' || sidecar?.identity === id);
   }
 
+  /** Returns true if registration gives a SPIFFE ID to other namespaces, and not to this one. */
+  isOfOtherNamespace(id: string, namespace: string): boolean {
+    const subjects = this.#subjectsById.of(id);
+    return subjects.size > 0 && !subjects.values().some((one) => one.split('/')[1] === namespace);
+  }
+
   /** Returns the MeshWorkload that has a SPIFFE ID, unless another MeshWorkload or a pod has it too. */
   findWorkloadById(id: string): Pod | undefined {
     let found: Pod | undefined;
@@ -116,11 +128,9 @@ export class MeshObjects {
 
   /** Returns the Service that a call reaches through an external address or, at any address, a node port. */
   findExposed(address: string, port: number): Service | undefined {
-    const [service] = [
-      ...this.#exposed.of(`${address} ${port}`),
-      ...this.#exposed.of(String(port)),
-    ];
-    return service;
+    const [atNodePort] = this.#exposed.of(String(port));
+    const hasPort = ({ ports }: Service) => ports.some((one) => one.port === port);
+    return this.#exposed.of(address).values().find(hasPort) ?? atNodePort;
   }
 
   #podsOfSubject(subject: string): Iterable<Pod> {
@@ -148,8 +158,8 @@ export class MeshObjects {
       verb === 'add' && all.length > 0 ? [rarestLabel(service, this.#servicesByLabel)] : all;
     for (const label of labels) this.#servicesByLabel[verb](label, service);
     for (const port of service.nodePorts) this.#exposed[verb](String(port), service);
-    for (const address of service.externalAddresses)
-      for (const { port } of service.ports) this.#exposed[verb](`${address} ${port}`, service);
+    for (const address of service.externalAddresses) this.#exposed[verb](address, service);
+    this.servicesByNamespace[verb](service.namespace, service);
     this.#indexAddresses(verb, service);
     this.stale.services.add(service.key);
   }

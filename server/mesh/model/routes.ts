@@ -1,8 +1,15 @@
+import {
+  plaintextCaller,
+  ruleAllows,
+  selectPolicies,
+  type ResolvedPolicy,
+} from '../../../mesh/policy/decision.ts';
 import { hasPort, sidecar as sidecarFacts, type PortRange } from '../../../mesh/sidecar/sidecar.ts';
 import type { SidecarRecord } from '../../../mesh/webhook/pod-spec.ts';
 import type { MeshSettings } from '../../cluster/mesh-config.ts';
 import type { Pod, Service } from './facts.ts';
 import type { MeshObjects } from './mesh-objects.ts';
+import { maxPorts } from './route-budget.ts';
 
 /** A pod, and the port at which it receives a call. */
 export interface Backend {
@@ -11,9 +18,13 @@ export interface Backend {
 }
 
 /** `idle` means that no pod can answer now, so the mode cannot be determined. */
-type Decision =
+type Decision = (
   | { readonly kind: 'mtls'; readonly ids: readonly string[] }
-  | { readonly kind: 'plain' | 'idle'; readonly reason: string };
+  | { readonly kind: 'plain' | 'idle'; readonly reason: string }
+) & {
+  /** True if a backend takes no mTLS. Only then do policies affect the decision. */
+  readonly isMixed?: boolean;
+};
 
 /** How sidecars call one address and port of a Service. */
 export interface Route {
@@ -26,10 +37,13 @@ export interface Route {
   readonly decision: Decision;
 }
 
-/** The limit per Service, or per pod of a headless Service. Each port costs memory in every sidecar. */
-export const maxPorts = 128;
-
-export function routesOf(objects: MeshObjects, settings: MeshSettings, service: Service): Route[] {
+/** `policies` are the enforcing policies of the Service's namespace. */
+export function routesOf(
+  objects: MeshObjects,
+  settings: MeshSettings,
+  service: Service,
+  policies: readonly ResolvedPolicy[],
+): Route[] {
   const {
     ids = [],
     isForeign,
@@ -38,10 +52,10 @@ export function routesOf(objects: MeshObjects, settings: MeshSettings, service: 
   } = settings.services.get(service.key) ?? {};
   const pods = objects.podsOf(service);
   // A sidecar verifies a destination with one bundle.
-  const namedOnly = { kind: 'mtls', ids: [...new Set(ids)].sort() } as const;
+  const namedOnly: Decision = { kind: 'mtls', ids: [...new Set(ids)].sort() };
   const balanced: Route[] = service.ports.slice(0, maxPorts).flatMap(({ port, target }) => {
     const backends = pods.flatMap((pod) => portsAt(pod, target).map((at) => ({ pod, port: at })));
-    const decision = isForeign ? namedOnly : decide(objects, service, backends, ids);
+    const decision = isForeign ? namedOnly : decide(objects, service, backends, ids, policies);
     const route = { service, port, backends, decision };
     return [
       ...service.addresses.map((address) => ({ ...route, address, owner: service })),
@@ -66,12 +80,12 @@ export function routesOf(objects: MeshObjects, settings: MeshSettings, service: 
   // A headless Service resolves to its pods, whose peers also call ports that only the pod declares.
   const direct = pods.flatMap((pod) => {
     const ports = new Set([
-      ...service.ports.flatMap(({ target }) => portsAt(pod, target)),
+      ...service.ports.slice(0, maxPorts).flatMap(({ target }) => portsAt(pod, target)),
       ...pod.ports.map(({ port }) => port),
     ]);
     return [...ports].slice(0, maxPorts).flatMap((port) => {
       const backends = [{ pod, port }];
-      const decision = decide(objects, service, backends, isForeign ? [] : ids);
+      const decision = decide(objects, service, backends, isForeign ? [] : ids, policies);
       return pod.addresses.map((address) => ({
         service,
         address,
@@ -91,7 +105,8 @@ export function plaintextPortsOf(
   sidecar: SidecarRecord,
 ): readonly PortRange[] {
   // A port whose server speaks first recognises mTLS only by its mark.
-  return objects.hasLegacySidecars ? sidecar.plainPorts : sidecar.excludedPorts;
+  const isUnmarked = objects.hasLegacySidecars || sidecar.protocol === 1;
+  return isUnmarked ? sidecar.plainPorts : sidecar.excludedPorts;
 }
 
 /** Returns why a backend cannot accept mTLS, or undefined if it can. */
@@ -122,6 +137,22 @@ export function refusesPlain(objects: MeshObjects, backend: Backend): boolean {
   );
 }
 
+/** Returns true if a backend accepts mTLS, and its policies deny every plaintext call. */
+function deniesPlain(
+  objects: MeshObjects,
+  backend: Backend,
+  policies: readonly ResolvedPolicy[],
+): boolean {
+  const { pod, port } = backend;
+  if (pod.sidecar?.protocol === 1 || findPlainCause(objects, backend) !== undefined) return false;
+  const selecting = selectPolicies(policies, pod.labels);
+  const call = { caller: plaintextCaller, port, isHttpPort: pod.sidecar?.httpPorts.includes(port) };
+  return (
+    selecting.length > 0 &&
+    !selecting.some(({ rules }) => rules.some((rule) => ruleAllows(rule, call)))
+  );
+}
+
 /** Returns false for a pod that is not about to get traffic. A Job's pod often carries the labels of a Service by accident. */
 function mayGetTraffic({ node, isReady, workload }: Pod): boolean {
   return node !== '' && (isReady || !/\/(Cron)?Job\//.test(workload));
@@ -129,24 +160,27 @@ function mayGetTraffic({ node, isReady, workload }: Pod): boolean {
 
 /**
  * Chooses mTLS or plaintext. The caller cannot know which pod kube-proxy picks, so one scheduled pod without mTLS
- * makes all calls plaintext, unless a strict pod is ready.
+ * makes all calls plaintext, unless a pod is ready that would refuse or deny them.
  */
 function decide(
   objects: MeshObjects,
   service: Service,
   backends: readonly Backend[],
   named: readonly string[],
+  policies: readonly ResolvedPolicy[],
 ): Decision {
   const reason = backends
     .values()
     .filter(({ pod }) => mayGetTraffic(pod))
     .map((backend) => findPlainCause(objects, backend))
     .find(Boolean);
-  const isEnforced =
-    named.length > 0 || backends.some((one) => one.pod.isReady && refusesPlain(objects, one));
-  if (reason !== undefined && !isEnforced) return { kind: 'plain', reason };
+  const needsMtls = (one: Backend) =>
+    one.pod.isReady && (refusesPlain(objects, one) || deniesPlain(objects, one, policies));
+  const isMixed = reason !== undefined;
+  if (isMixed && named.length === 0 && !backends.some(needsMtls))
+    return { kind: 'plain', reason, isMixed };
   const ids = [...new Set([...named, ...backends.flatMap(({ pod }) => objects.idsOf(pod))])].sort();
-  if (ids.length > 0) return { kind: 'mtls', ids };
+  if (ids.length > 0) return { kind: 'mtls', ids, isMixed };
   if (Object.keys(service.selector).length === 0) {
     return {
       kind: 'plain',
@@ -156,6 +190,7 @@ function decide(
   }
   return {
     kind: 'idle',
+    isMixed,
     reason:
       backends.length === 0
         ? 'the Service selects no pod with this port'

@@ -2,40 +2,63 @@ import {
   destinationKey,
   markedKey,
   podKey,
+  policyKey,
   scopeKey,
   Table,
   workloadKey,
   type Row,
 } from '../../../mesh/destinations/table.ts';
+import type { ResolvedPolicy } from '../../../mesh/policy/decision.ts';
 import { portsText } from '../../../mesh/sidecar/sidecar.ts';
 import { Groups } from '../../cluster/groups.ts';
 import type { MeshSettings } from '../../cluster/mesh-config.ts';
 import type { Pod, Service } from './facts.ts';
 import type { MeshObjects } from './mesh-objects.ts';
+import { maxNamespaceBytes, RouteBudget, rowBytes } from './route-budget.ts';
 import { plaintextPortsOf, routesOf, type Route } from './routes.ts';
 
 /** How long a destination outlives its Service or its last pod. A sidecar of version 0.2 closes the connections of one that is removed. */
 export const holdMs = 600_000;
+
+/** A destination that is kept for `holdMs`. */
+interface Hold {
+  readonly address: string;
+  readonly namespace: string;
+  readonly bytes: number;
+  readonly untilMs: number;
+}
 
 /** Turns what changed in a cluster into changes of its table. It does no I/O. */
 export class TableBuilder {
   readonly table = new Table();
   readonly #objects: MeshObjects;
   readonly #settings: MeshSettings;
+  readonly #budget: RouteBudget;
+  /** The keys of the Services that exceed their namespace's budget, by namespace. */
+  readonly #excess = new Groups<string>();
+  /** The enforcing policies, by the key of their row. */
+  readonly #policies = new Map<string, readonly ResolvedPolicy[]>();
   readonly #routesByService = new Map<string, readonly Route[]>();
   readonly #routesByAddress = new Groups<Route>();
   /** By address, then by port: the owner of the destination in the table. */
   readonly #served = new Map<string, Map<number, string>>();
-  /** The destinations that are kept for `holdMs`, by key, in order of expiry. */
-  readonly #held = new Map<string, { readonly address: string; readonly untilMs: number }>();
+  /** By the destination's key, in order of expiry. */
+  readonly #held = new Map<string, Hold>();
+  readonly #heldBytes = new Map<string, number>();
 
   constructor(objects: MeshObjects, settings: MeshSettings) {
     this.#objects = objects;
     this.#settings = settings;
+    this.#budget = new RouteBudget(objects);
   }
 
   routesOf(service: Service): readonly Route[] {
     return this.#routesByService.get(service.key) ?? [];
+  }
+
+  /** Returns true if a Service has no routes, because they would exceed the limit of its namespace. */
+  isOverBudget({ key, namespace }: Service): boolean {
+    return this.#excess.of(namespace).has(key);
   }
 
   /** Returns the MeshWorkloads of a Service's namespace that the configuration lets answer for it. */
@@ -51,7 +74,9 @@ export class TableBuilder {
     const { stale, namespaces } = this.#objects;
     const isMarked = !this.#objects.hasLegacySidecars;
     if (isMarked !== (this.table.get(markedKey) !== undefined)) this.#touchAll();
-    for (const key of stale.services) this.#route(key);
+    for (const row of policies) this.#followPolicies(row);
+    for (const [namespace, keys] of Map.groupBy(stale.services, (key) => key.split('/')[0] ?? ''))
+      this.#routeWithinBudget(namespace, keys);
     for (const { address, untilMs } of this.#held.values()) {
       if (untilMs > nowMs) break;
       stale.addresses.add(address);
@@ -78,6 +103,31 @@ export class TableBuilder {
       stale.addresses.add(address);
   }
 
+  #followPolicies({ key, enforced }: Row): void {
+    if (!key.startsWith(policyKey(''))) return;
+    if (enforced) this.#policies.set(key, enforced.policies);
+    else this.#policies.delete(key);
+    const { servicesByNamespace, stale } = this.#objects;
+    for (const service of servicesByNamespace.of(key.slice(policyKey('').length)))
+      if (this.routesOf(service).some(({ decision }) => decision.isMixed))
+        stale.services.add(service.key);
+  }
+
+  /** Routes the stale Services of a namespace, and those that have entered or left its budget. */
+  #routeWithinBudget(namespace: string, stale: readonly string[]): void {
+    for (const service of stale.flatMap((key) => this.#objects.services.get(key) ?? []))
+      this.#budget.forget(service);
+    const excess = new Set(
+      this.#budget
+        .excessOf(namespace)
+        .values()
+        .map(({ key }) => key),
+    );
+    const moved = excess.symmetricDifference(this.#excess.of(namespace));
+    for (const key of moved) this.#excess[excess.has(key) ? 'add' : 'delete'](namespace, key);
+    for (const key of moved.union(new Set(stale))) this.#route(key);
+  }
+
   #workloadRow(key: string): Row {
     const labels = this.#objects.pods.get(key)?.labels;
     const workload = labels && { labels: Object.entries(labels).map((pair) => pair.join('=')) };
@@ -100,7 +150,11 @@ export class TableBuilder {
 
   #route(key: string): void {
     const service = this.#objects.services.get(key);
-    const routes = service === undefined ? [] : routesOf(this.#objects, this.#settings, service);
+    const policies = this.#policies.get(policyKey(service?.namespace ?? '')) ?? [];
+    const routes =
+      service === undefined || this.isOverBudget(service)
+        ? []
+        : routesOf(this.#objects, this.#settings, service, policies);
     const index = (verb: 'add' | 'delete', route: Route) => {
       this.#routesByAddress[verb](route.address, route);
       this.#objects.stale.addresses.add(route.address);
@@ -124,7 +178,7 @@ export class TableBuilder {
       const ids = atPort.flatMap(({ decision }) => (decision.kind === 'mtls' ? decision.ids : []));
       if (ids.length > 0) {
         served.set(port, nameOf(owner));
-        this.#held.delete(key);
+        this.#release(key);
         const [namespace = ''] = atPort.map(({ service }) => service.namespace).sort();
         yield {
           key,
@@ -132,21 +186,40 @@ export class TableBuilder {
         };
       } else if (served.has(port)) {
         const hasNewOwner = owner !== undefined && nameOf(owner) !== served.get(port);
-        const hold = this.#held.get(key) ?? { address, untilMs: nowMs + holdMs };
-        this.#held.set(key, hold);
-        if (
-          !hasNewOwner &&
-          nowMs < hold.untilMs &&
-          atPort.every(({ decision }) => decision.kind === 'idle')
-        )
-          continue;
-        this.#held.delete(key);
+        const isIdle = !hasNewOwner && atPort.every(({ decision }) => decision.kind === 'idle');
+        if (isIdle && this.#hold(key, nowMs)) continue;
+        this.#release(key);
         served.delete(port);
         yield { key };
       }
     }
     if (served.size === 0) this.#served.delete(address);
     else this.#served.set(address, served);
+  }
+
+  /** Returns false once the hold is over, or if the destination's namespace has too much held. */
+  #hold(key: string, nowMs: number): boolean {
+    const known = this.#held.get(key);
+    if (known !== undefined) return nowMs < known.untilMs;
+    const {
+      address = '',
+      namespace = '',
+      spiffe_ids: ids = [],
+    } = this.table.get(key)?.destination ?? {};
+    const bytes = rowBytes(ids);
+    const heldBytes = (this.#heldBytes.get(namespace) ?? 0) + bytes;
+    if (heldBytes > maxNamespaceBytes) return false;
+    this.#heldBytes.set(namespace, heldBytes);
+    this.#held.set(key, { address, namespace, bytes, untilMs: nowMs + holdMs });
+    return true;
+  }
+
+  #release(key: string): void {
+    const { namespace = '', bytes = 0 } = this.#held.get(key) ?? {};
+    if (!this.#held.delete(key)) return;
+    const heldBytes = (this.#heldBytes.get(namespace) ?? 0) - bytes;
+    if (heldBytes > 0) this.#heldBytes.set(namespace, heldBytes);
+    else this.#heldBytes.delete(namespace);
   }
 }
 

@@ -1,6 +1,7 @@
 import type { ClusterReader } from '../../../common/catalog/finding.ts';
 import { hasCode } from '../../../common/errors/spiffe-error.ts';
 import type { KubeObject, Labels } from '../../../common/kube/kube-object.ts';
+import { isSystemNamespace, type PodObject } from '../../../mesh/webhook/pod-spec.ts';
 
 /** An installation of Cilium or Calico. Each optional field is present if a setting affects the mesh, and says how to change it. */
 export interface DataPlane {
@@ -31,10 +32,15 @@ export async function readDataPlanes(
   const configMaps = listed?.items ?? [
     await find<KubeObject>('/api/v1/namespaces/kube-system/configmaps/cilium-config'),
   ];
-  return [
-    ...configMaps.filter((one) => one !== undefined).map(readCilium),
-    ...(felix?.spec === undefined ? [] : [readCalico(felix.spec)]),
-  ];
+  // The user of any namespace can create a ConfigMap of that name, but not a pod in the network of a node.
+  const runsCilium = async ({ metadata: { namespace = '' } }: KubeObject) => {
+    if (isSystemNamespace(namespace)) return true;
+    const path = `/api/v1/namespaces/${namespace}/pods?labelSelector=k8s-app%3Dcilium&limit=1`;
+    return (await find<{ items?: PodObject[] }>(path))?.items?.[0]?.spec?.hostNetwork === true;
+  };
+  const found: DataPlane[] = [];
+  for (const one of configMaps) if (one && (await runsCilium(one))) found.push(readCilium(one));
+  return [...found, ...(felix?.spec === undefined ? [] : [readCalico(felix.spec)])];
 }
 
 function readCilium({ metadata, data = {} }: KubeObject): DataPlane {

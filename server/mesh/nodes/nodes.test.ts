@@ -191,7 +191,7 @@ test('the server evicts nothing until the plugin is chained again, and skips a p
     );
   }));
 
-test('readDataPlanes finds Cilium in any namespace, and in kube-system with the role of 0.2', async (t) => {
+test('readDataPlanes finds Cilium in any namespace that runs its agents, and in kube-system with the role of 0.2', async (t) => {
   const cluster = new FakeCluster();
   const { answers } = answersOf(t, cluster);
   const configIn = (namespace: string) => ({
@@ -200,7 +200,9 @@ test('readDataPlanes finds Cilium in any namespace, and in kube-system with the 
   });
   const found = async () =>
     (await readDataPlanes(cluster, signal)).map((one) => `${one.name}: ${one.showClusterIps}`);
-  answers.set('/api/v1/configmaps', { items: [configIn('cilium')] });
+  answers.set('/api/v1/configmaps', { items: [configIn('cilium'), configIn('tenant')] });
+  answers.set('/api/v1/namespaces/cilium/pods', { items: [{ spec: { hostNetwork: true } }] });
+  answers.set('/api/v1/namespaces/tenant/pods', { items: [{ spec: {} }] });
   assert.deepEqual(await found(), ['Cilium in cilium: set socketLB.hostNamespaceOnly=true']);
   answers.set('/api/v1/configmaps', forbidden);
   answers.set('/api/v1/namespaces/kube-system/configmaps/cilium-config', configIn('kube-system'));

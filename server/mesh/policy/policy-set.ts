@@ -2,6 +2,7 @@
 // reports. A policy that is invalid or too large allows nobody.
 import { isDeepStrictEqual } from 'node:util';
 import type { KubeObject } from '../../../common/kube/kube-object.ts';
+import { oneLine } from '../../../common/text/one-line.ts';
 import { policyKey, type Row } from '../../../mesh/destinations/table.ts';
 import { hasRequestRules, type ResolvedPolicy } from '../../../mesh/policy/decision.ts';
 import { readPolicy, type MeshPolicy } from '../../../mesh/policy/resource.ts';
@@ -26,8 +27,8 @@ interface StoredPolicy {
 export function resolvePolicy(policy: MeshPolicy, index: Pick<CallerIndex, 'resolve'>): Policy {
   const unresolved = new Set<string>();
   const rules = policy.rules.map(({ from, ports, http }) => {
-    const callers = from.flatMap((caller) => {
-      const reference = referenceOf(caller, policy.namespace);
+    const references = new Set(from.map((caller) => referenceOf(caller, policy.namespace)));
+    const callers = [...references].flatMap((reference) => {
       const ids = index.resolve(reference);
       if (ids.length === 0) unresolved.add(reference);
       return ids;
@@ -38,7 +39,17 @@ export function resolvePolicy(policy: MeshPolicy, index: Pick<CallerIndex, 'reso
       ...(http.length > 0 && { http }),
     };
   });
-  return { ...policy, rules, unresolved: [...unresolved], bytes: bytesOf({ ...policy, rules }) };
+  // An error may quote a key of the spec, which can be any text.
+  const errors = policy.errors.map((error) =>
+    oneLine(error.length > 400 ? `${error.slice(0, 200)}…${error.slice(-200)}` : error),
+  );
+  return {
+    ...policy,
+    rules,
+    errors,
+    unresolved: [...unresolved],
+    bytes: bytesOf({ ...policy, rules }),
+  };
 }
 
 /** The policies of a cluster. A change resolves only the policies that it affects. It does no I/O. */
@@ -124,7 +135,7 @@ export class PolicySet {
       };
       return {
         key: policyKey(namespace),
-        enforced: enforcing.length > 0 || isAudited ? enforced : null,
+        enforced: enforcing.length > 0 || isAudited ? withinMessage(enforced) : null,
       };
     });
     this.#staleRows.clear();
@@ -147,3 +158,16 @@ export class PolicySet {
     this.#staleRows.add(namespace);
   }
 }
+
+/**
+ * Shrinks a row that would exceed an RPC message, and so stop the table for every agent. Only the policies that
+ * `withinSizeLimit` has emptied can add that much. Of those that select every pod and allow nobody, one is enough.
+ */
+function withinMessage(row: NonNullable<Row['enforced']>): NonNullable<Row['enforced']> {
+  if (JSON.stringify(row).length <= maxRowBytes) return row;
+  const isEmpty = ({ selector, rules }: ResolvedPolicy) => selector.length + rules.length === 0;
+  const first = row.policies.find(isEmpty);
+  return { policies: row.policies.filter((one) => one === first || !isEmpty(one)) };
+}
+
+const maxRowBytes = 3.75 * 1024 * 1024;

@@ -8,13 +8,8 @@ import { sshPort } from '../../../mesh/workload/workload.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import { findMissingBundle, foreignDomainsOf, type Federation } from '../model/federation.ts';
 import type { MeshObjects } from '../model/mesh-objects.ts';
-import {
-  findPlainCause,
-  maxPorts,
-  refusesPlain,
-  type Backend,
-  type Route,
-} from '../model/routes.ts';
+import { findPlainCause, refusesPlain, type Backend, type Route } from '../model/routes.ts';
+import { maxPorts, overBudgetCause } from '../model/route-budget.ts';
 import type { TableBuilder } from '../model/table-builder.ts';
 
 interface Mesh extends Federation {
@@ -53,6 +48,8 @@ export function explainCall(
       outcome: 'plain',
       message: `only the first ${maxPorts} ports of a Service take mTLS`,
     });
+  for (const service of services.filter((one) => mesh.builder.isOverBudget(one)))
+    verdicts.push({ via: `Service ${service.key}`, outcome: 'plain', message: overBudgetCause });
   if (to.kind === 'service' && verdicts.length === 0) {
     const message = 'it has no ClusterIP with a TCP port, and no pod with an address';
     return [{ via: `Service ${to.key}`, outcome: 'plain', message }];

@@ -1,6 +1,7 @@
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
 import type { ClusterMesh } from '../cluster-mesh.ts';
 import type { Pod, Service } from '../model/facts.ts';
+import { overBudgetCause } from '../model/route-budget.ts';
 import { namespaceGaps } from '../observations/coverage.ts';
 import { observedWorkloads } from '../policy/observed-workloads.ts';
 import { findNamespaceExemption, unprotectedPorts } from './pod-mesh-status.ts';
@@ -26,7 +27,7 @@ export function namespaceFindings(mesh: ClusterMesh, namespace: string): Namespa
     ];
   }
   const pods = [...mesh.objects.podsByNamespace.of(namespace)];
-  const services = [...mesh.objects.services.values().filter((one) => one.namespace === namespace)];
+  const services = [...mesh.objects.servicesByNamespace.of(namespace)];
   const findings = [
     ...pods.flatMap((pod) => podFindings(mesh, pod)),
     ...services.flatMap((service) => serviceFindings(mesh, service)),
@@ -111,6 +112,10 @@ function podFindings({ objects }: ClusterMesh, pod: Pod): NamespaceFinding[] {
 }
 
 function serviceFindings(mesh: ClusterMesh, service: Service): NamespaceFinding[] {
+  if (mesh.builder.isOverBudget(service)) {
+    const fix = 'use fewer ports or service accounts, or move Services to another namespace';
+    return [{ breaks: 'strict', subject: `Service ${service.key}`, message: overBudgetCause, fix }];
+  }
   const isExposed = service.nodePorts.length + service.externalAddresses.length > 0;
   const scraper = 'a Prometheus without a sidecar that follows prometheus.io/scrape of the Service';
   return [

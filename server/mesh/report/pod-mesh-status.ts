@@ -72,6 +72,11 @@ export function findMeshStatus(mesh: MeshContext, pod: Pod): PodMeshStatus | und
       message: `the sidecar is ${sidecar.mode}, ${wanted !== undefined && findMode(pod.labels) ? "the pod's label" : 'the namespace'} is ${wanted ?? 'not labelled'}; restart the pod`,
     };
   }
+  if (sidecar.protocol === 1 && !mesh.objects.supportsLegacySidecars)
+    return {
+      reason: 'OldSidecar',
+      message: `${sidecar.mode}, injected by version 0.2; its calls to permissive pods can fail, because legacy_sidecars is off; restart the pod`,
+    };
   if (sidecar.version !== mesh.version)
     return {
       reason: 'OldSidecar',
@@ -102,9 +107,9 @@ export function plainAccess({ sidecar }: Pod): string {
 
 /** Returns the UDP and SCTP ports that the pod declares or that its Services lead to. No sidecar sees their traffic. */
 export function unprotectedPorts(objects: MeshObjects, pod: Pod): string[] {
-  return [
-    ...new Set([pod, ...objects.servicesOf(pod)].flatMap(({ otherPorts }) => otherPorts)),
-  ].sort();
+  return [...new Set([pod, ...objects.servicesOf(pod)].flatMap(({ otherPorts }) => otherPorts))]
+    .slice(0, maxListedPorts)
+    .sort();
 }
 
 /** Returns why no pod of a namespace gets a sidecar, whatever its label. */
@@ -125,3 +130,5 @@ function waitingCause(mesh: MeshContext, { node, addresses, sidecar }: Pod): str
     ? `if its probe of port 15020 stays refused, the rules are missing: see what "sigil-server k8s check" says about node ${node}, then delete the pod unless it is replaced`
     : 'see the logs of its containers sigil-redirect and sigil-proxy';
 }
+
+const maxListedPorts = 1_024;
