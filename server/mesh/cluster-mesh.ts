@@ -189,8 +189,14 @@ export class ClusterMesh {
     }
     this.builder.refresh(this.#options.clock.monotonic(), [
       ...this.policies.refresh(),
-      { key: staleKey },
+      ...(this.#policyWatch.isCatchingUp ? [] : [{ key: staleKey }]),
     ]);
+  }
+
+  /** Like `refresh`, but first makes sure that the API server still answers. Call it before an agent's table is replaced. */
+  async confirm(signal: AbortSignal): Promise<void> {
+    await this.#policyWatch.confirm(signal);
+    await this.refresh();
   }
 
   *meshStatuses(): Generator<readonly [Pod, PodMeshStatus]> {

@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { test, type TestContext } from 'node:test';
+import { messageOf } from '../../common/errors/spiffe-error.ts';
+import { staleKey } from '../../mesh/destinations/table.ts';
+import { until } from '../../testkit/fake-clock.ts';
 import { dialUnix } from '../../common/rpc/client/rpc-channel.ts';
 import type { Channel } from '../../common/rpc/contract.ts';
 import { meshService as api, type TableChange } from '../../common/rpc/services/server-mesh.ts';
@@ -31,6 +35,7 @@ async function withShop(
     meshPod('shop/orders-1', { address: '10.0.0.2' }),
     meshPod('shop/web-1', { address: '10.0.0.1' }),
   );
+  await world.clock.advance(250);
   const selectors = [`cluster:${cluster}`, 'agent_node_uid:uid-n1'].map((value) => ({
     type: 'k8s_psat',
     value,
@@ -100,6 +105,34 @@ test('WatchTable sends a stale table only to an agent that has none', (t) =>
     await assert.rejects(await watch(agent, 'newer'), /view of cluster "prod" is incomplete/);
     const { rows } = await (await watch(agent, ''))();
     assert.deepEqual([rows.length, rows.at(-1)?.is_stale], [5, true]);
+  }));
+
+for (const version of ['newer', '']) {
+  test(`WatchTable notices a silently lost API server before it answers an agent with the table "${version}"`, (t) =>
+    withShop(t, async ({ agent, cluster, clock, mesh }) => {
+      await clock.advance(30_000);
+      cluster.intercept = (_, signal) => once(signal, 'abort');
+      const answer = (await watch(agent, version))().then(
+        ({ rows }) => rows.at(-1)?.key,
+        messageOf,
+      );
+      await until(() => mesh.watches.size === 1);
+      await clock.advance(9_000);
+      assert.match((await answer) ?? '', version === '' ? /^stale$/ : /policies .* not known/);
+    }));
+}
+
+test('the table stays marked as stale until the changes that the server missed had time to arrive', (t) =>
+  withShop(t, async ({ cluster, clock, mesh }) => {
+    const isStale = () => mesh.builder.table.get(staleKey) !== undefined;
+    cluster.goAway();
+    await clock.advance(100);
+    cluster.intercept = undefined;
+    await clock.advance(280);
+    await mesh.refresh();
+    assert.equal(isStale(), true);
+    await clock.advance(2_000);
+    assert.equal(isStale(), false);
   }));
 
 test('WatchTable rejects an agent of another cluster', (t) =>

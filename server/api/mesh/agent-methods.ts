@@ -53,8 +53,10 @@ export function meshAgentMethods(
       try {
         for await (const { version } of stream.messages) {
           // If this server lost contact with the cluster, the agent's destination table may be
-          // newer, so refresh first. An agent without a table is better off with a stale one.
-          if (version !== '') await mesh.refresh();
+          // newer. An agent without a table is better off with one that is marked as stale.
+          if (version === '') await mesh.confirm(signal).catch(() => undefined);
+          else if (version === mesh.builder.table.version) await mesh.refresh();
+          else await mesh.confirm(signal);
           for await (const change of changesSince(version, mesh.builder.table, signal))
             await stream.send(change);
           return;

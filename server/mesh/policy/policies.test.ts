@@ -137,12 +137,22 @@ for (const status of [404, 403]) {
   test(`a cluster without the CRD has no policies when their list is answered with ${status}`, async (t) => {
     const { cluster, startServer } = await shop(t);
     cluster.intercept = ({ pathname }) => {
-      if (pathname.startsWith('/apis/sigil.dev/'))
+      if (pathname.includes('sigil.dev'))
         throw new KubeApiError(pathname === path ? status : 404, 'refused');
     };
     assert.notEqual((await startServer()).builder.table.version, '');
   });
 }
+
+test('a server builds no table while a starting API server has the CRD and answers its list with 404', async (t) => {
+  const { cluster, startServer } = await shop(t);
+  cluster.intercept = ({ pathname }) => {
+    if (pathname === path) throw new KubeApiError(404, 'not found');
+  };
+  const server = await startServer();
+  await assert.rejects(server.refresh(), /has their CRD, but does not serve it yet/);
+  assert.equal(server.builder.table.version, '');
+});
 
 test("a policy's status names the pods on which it is not enforced, and callers that do not exist", async (t) => {
   const { apply, after, statusOf } = await shop(t);

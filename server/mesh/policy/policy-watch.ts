@@ -1,10 +1,10 @@
 import type { Clock } from '../../../common/clock/clock.ts';
-import { messageOf, SpiffeError } from '../../../common/errors/spiffe-error.ts';
+import { hasCode, messageOf, SpiffeError } from '../../../common/errors/spiffe-error.ts';
 import { KubeApiError, type KubeClient } from '../../../common/kube/kube-client.ts';
 import type { KubeObject } from '../../../common/kube/kube-object.ts';
 import { ListWatch } from '../../../common/kube/list-watch.ts';
 import type { Logger } from '../../../common/log/logger.ts';
-import { meshPoliciesPath, policyApiVersion } from '../../../mesh/policy/resource.ts';
+import { meshPoliciesPath, policyApiVersion, policyGroup } from '../../../mesh/policy/resource.ts';
 
 type Client = Pick<KubeClient, 'get' | 'watch'>;
 
@@ -19,11 +19,33 @@ interface PolicyWatchOptions {
 /** Follows the MeshPolicy objects of a cluster. It is not among the registrar's watches, so its failure never stops registration. */
 export class PolicyWatch {
   readonly #watch: ListWatch;
+  readonly #clock: Clock;
+  /** When the watch was last opened; undefined while the cluster has no CRD. */
+  #openedMs: number | undefined;
+  /** Keeps a crowd of agents from aborting each other's attempt to open the watch. */
+  #isOpening = false;
 
   constructor({ client, clock, log, onObject, onState }: PolicyWatchOptions) {
     let isFailing = false;
+    this.#clock = clock;
     this.#watch = new ListWatch({
-      client: withMissingCrdDetection(client),
+      client: {
+        get: (path, signal, media) => {
+          this.#openedMs = undefined;
+          return client.get(path, signal, media).catch(async (error: unknown) => {
+            throw await causeOfFailedList(client, error, signal);
+          });
+        },
+        watch: (path, signal, options) =>
+          client.watch(path, signal, {
+            ...options,
+            onOpen: () => {
+              this.#openedMs = clock.monotonic();
+              this.#isOpening = false;
+              options?.onOpen?.();
+            },
+          }),
+      },
       clock,
       path: meshPoliciesPath(''),
       optional: true,
@@ -52,6 +74,26 @@ export class PolicyWatch {
     );
   }
 
+  /** True just after the watch was opened, while the changes that it missed may still be on their way. */
+  get isCatchingUp(): boolean {
+    return this.#clock.monotonic() < (this.#openedMs ?? -Infinity) + catchUpMs;
+  }
+
+  /**
+   * Opens the watch again unless it is new, because a lost connection looks like a cluster without changes. Resolves when
+   * the watch has caught up or failed.
+   */
+  async confirm(signal: AbortSignal): Promise<void> {
+    const sinceMs = this.#clock.monotonic() - freshMs;
+    const isOld = () => (this.#openedMs ?? Infinity) < sinceMs;
+    if (isOld() && !this.#isOpening) {
+      this.#isOpening = true;
+      this.#watch.reconnect();
+    }
+    while (this.#watch.isComplete && (isOld() || this.isCatchingUp))
+      await this.#clock.sleep(pollMs, signal);
+  }
+
   /** Runs until the signal is aborted. Never rejects. */
   run(signal: AbortSignal): Promise<void> {
     return this.#watch.run(signal);
@@ -59,17 +101,33 @@ export class PolicyWatch {
 }
 
 /**
+ * Returns the error to report for a failed list. Only 404 means that the cluster has no policies.
+ *
  * An API server answers 403 before it looks for the CRD, so a cluster that has neither the CRD nor the role for it would
- * seem to hide policies. Discovery, which every account may read, then answers 404, and that error replaces the 403.
+ * seem to hide policies. Discovery, which every account may read, then answers 404. An API server that is starting also
+ * answers 404, but has the CRD.
  */
-function withMissingCrdDetection(client: Client): Client {
-  return {
-    watch: (...args) => client.watch(...args),
-    get: (path, signal, media) =>
-      client.get(path, signal, media).catch(async (error: unknown) => {
-        if (error instanceof KubeApiError && error.status === 403)
-          await client.get(`/apis/${policyApiVersion}`, signal);
-        throw error;
-      }),
-  };
+async function causeOfFailedList(client: Client, error: unknown, signal: AbortSignal) {
+  const findError = (path: string) =>
+    client.get(path, signal).then(
+      () => undefined,
+      (cause: unknown) => cause,
+    );
+  const cause =
+    (statusOf(error) === 403 ? await findError(`/apis/${policyApiVersion}`) : undefined) ?? error;
+  if (statusOf(cause) !== 404) return cause;
+  const crdError = await findError(crdPath);
+  if (crdError === undefined)
+    return new KubeApiError(undefined, 'the API server has their CRD, but does not serve it yet');
+  // The role of an earlier release may not read the CRD.
+  return hasCode(crdError, 'UNAVAILABLE') ? crdError : cause;
 }
+
+function statusOf(error: unknown): number | undefined {
+  return error instanceof KubeApiError ? error.status : undefined;
+}
+
+const crdPath = `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/meshpolicies.${policyGroup}`;
+const catchUpMs = 250;
+const freshMs = 2_000;
+const pollMs = 50;
