@@ -177,6 +177,20 @@ suite('the chart', () => {
     ]);
   });
 
+  test("lets Kubernetes' role view read policies, and edit write them but not their status", () => {
+    const rulesFor = (role: string) =>
+      render({ commonLabels: { team: 'a' } })
+        .filter(({ document }) =>
+          document.hasIn(['metadata', 'labels', `rbac.authorization.k8s.io/aggregate-to-${role}`]),
+        )
+        .flatMap(({ document }) => (document.toJS() as { rules: Record<string, string[]>[] }).rules)
+        .map(({ resources = [], verbs = [] }) => `${resources.join()}: ${verbs.join()}`);
+    assert.deepEqual(['view', 'edit'].map(rulesFor), [
+      ['meshpolicies,meshpolicies/status: get,list,watch'],
+      ['meshpolicies: create,update,patch,delete,deletecollection'],
+    ]);
+  });
+
   test('warns of the mesh label on exactly the namespaces that the webhook skips, and refuses none', () => {
     const objects = render({});
     const field = (kind: string, ...path: (string | number)[]) =>

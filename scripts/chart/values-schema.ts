@@ -188,6 +188,7 @@ export const valuesSchema = z.strictObject({
     enabled: flag,
     services: meshServices,
     workloads: z.record(label, z.union([text, kubeObject])),
+    legacySidecars: z.enum(['auto', 'support', 'ignore']),
     proxy: block({ image: container.image }),
     cni: block({
       ...limits,

@@ -33,6 +33,9 @@ DATABASE: /var/lib/sigil/datastore.sqlite3
         {{- if $value.hasWorkloads }}
         manifests = ["/run/sigil/workloads"]
         {{- end }}
+        {{- if $value.endsLegacySidecars }}
+        legacy_sidecars = false
+        {{- end }}
         {{- range $name, $service := $value.services }}
         service {{ quote $name }} {
           spiffe_ids = {{ toRawJson $service.spiffe_ids }}

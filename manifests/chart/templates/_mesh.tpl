@@ -7,6 +7,20 @@
 {{- if and (include "sigil.hasMesh" .) .Values.server.enabled .Values.mesh.workloads }}true{{ end }}
 {{- end }}
 
+{{/*
+Not empty if the server ignores sidecars of 0.2. With `auto`, that is so in a new installation, and its upgrades keep it. Without access
+to the cluster, `lookup` finds not even kube-system, and an upgrade would look like a new installation.
+*/}}
+{{- define "sigil.endsLegacySidecars" }}
+{{- $choice := .Values.mesh.legacySidecars | default "auto" }}
+{{- if eq $choice "ignore" }}true
+{{- else if and (eq $choice "auto") (lookup "v1" "Namespace" "" "kube-system") }}
+{{- $isNew := and .Release.IsInstall (not (or .Values.mesh.webhook.imageTag (lookup "v1" "ConfigMap" .Release.Namespace "sigil-identity"))) }}
+{{- $installed := lookup "v1" "ConfigMap" .Release.Namespace "sigil-server" | dig "data" "server.conf" "" }}
+{{- if or $isNew (contains "legacy_sidecars = false" $installed) }}true{{ end }}
+{{- end }}
+{{- end }}
+
 {{/* The installer of the CNI plugin runs in the pod of the socket driver. */}}
 {{- define "sigil.hasCni" }}
 {{- if and (include "sigil.hasMesh" .) .Values.mesh.cni.enabled .Values.csiDriver.enabled (not .Values.openshift) }}true{{ end }}

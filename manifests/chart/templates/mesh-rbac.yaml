@@ -53,6 +53,7 @@ rules:
   - { apiGroups: [''], resources: [services], verbs: [list, watch] }
   - { apiGroups: [sigil.dev], resources: [meshpolicies], verbs: [list, watch] }
   - { apiGroups: [sigil.dev], resources: [meshpolicies/status], verbs: [patch] }
+  - { apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], resourceNames: [meshpolicies.sigil.dev], verbs: [get] }
   - { apiGroups: [admissionregistration.k8s.io], resources: [mutatingwebhookconfigurations], resourceNames: [sigil-webhook], verbs: [get] }
   - { apiGroups: [admissionregistration.k8s.io], resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations], verbs: [list] }
   - { apiGroups: [apiregistration.k8s.io], resources: [apiservices], verbs: [list] }
@@ -74,6 +75,25 @@ metadata:
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: sigil-mesh }
 subjects:
   - { kind: ServiceAccount, name: sigil-server, namespace: {{ quote .Release.Namespace }} }
+---
+# Kubernetes adds these two to its roles view, edit and admin. Only the server may write a policy's status.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: sigil-mesh-view
+  {{- include "sigil.labels" . | nindent 2 }}
+    rbac.authorization.k8s.io/aggregate-to-view: 'true'
+rules:
+  - { apiGroups: [sigil.dev], resources: [meshpolicies, meshpolicies/status], verbs: [get, list, watch] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: sigil-mesh-edit
+  {{- include "sigil.labels" . | nindent 2 }}
+    rbac.authorization.k8s.io/aggregate-to-edit: 'true'
+rules:
+  - { apiGroups: [sigil.dev], resources: [meshpolicies], verbs: [create, update, patch, delete, deletecollection] }
 {{- if include "sigil.hasCni" . }}
 ---
 # The last line in the log of each container sigil-cni says whether its node can run meshed pods.

@@ -1,0 +1,112 @@
+// Tests what the chart decides from the objects that Helm finds in the cluster. A stub answers for the API server.
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { createServer } from 'node:http';
+import { test, type TestContext } from 'node:test';
+import { promisify } from 'node:util';
+import { chartFolder, helmPath, render } from '../../scripts/chart/render.ts';
+import { close, listen } from '../../testkit/kubernetes/kube-http.ts';
+import { loadServerConfig } from '../../testkit/load-config.ts';
+import { temporaryFolder } from '../../testkit/temporary-folder.ts';
+import { configsOf } from './helm/rendered.ts';
+
+/** The discovery documents of an API server that serves the chart's kinds. */
+function discovery(): [string, object][] {
+  const objects = [
+    { apiVersion: 'v1', kind: 'Namespace' },
+    ...render({}).map(({ kind, document }) => ({
+      kind,
+      apiVersion: String(document.get('apiVersion')),
+    })),
+  ];
+  const byVersion = Map.groupBy(objects, ({ apiVersion }) => apiVersion);
+  const groups = [...byVersion.keys()].flatMap((groupVersion) => {
+    const [name, version] = groupVersion.split('/');
+    return version === undefined ? [] : { name, versions: [{ groupVersion, version }] };
+  });
+  const lists = [...byVersion].map(([groupVersion, group]): [string, object] => {
+    const resources = [...new Set(group.map(({ kind }) => kind))].map((kind) => ({
+      kind,
+      name: `${kind.toLowerCase()}s`,
+      namespaced: kind !== 'Namespace',
+    }));
+    return [
+      `/${groupVersion === 'v1' ? 'api' : 'apis'}/${groupVersion}`,
+      { groupVersion, resources },
+    ];
+  });
+  return [['/api', { versions: ['v1'] }], ['/apis', { groups }], ...lists];
+}
+
+const served = discovery();
+
+/** Returns true if the chart ends the support of 0.2 in a cluster with these ConfigMaps. */
+async function endsSupport(t: TestContext, configMaps: Record<string, object>, ...flags: string[]) {
+  const answers = new Map<string, object>([
+    ['/version', { major: '1', minor: '37', gitVersion: 'v1.37.0' }],
+    ...served,
+    ['/api/v1/namespaces/kube-system', { apiVersion: 'v1', kind: 'Namespace' }],
+  ]);
+  for (const [name, data] of Object.entries(configMaps))
+    answers.set(`/api/v1/namespaces/sigil/configmaps/${name}`, {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      data,
+    });
+  const api = createServer(({ url = '' }, response) => {
+    const answer = answers.get(url.replace(/\?.*/, ''));
+    response.writeHead(answer ? 200 : 404, { 'content-type': 'application/json' });
+    response.end(JSON.stringify(answer ?? {}));
+  });
+  const server = `http://127.0.0.1:${await listen(api)}`;
+  t.after(() => close(api));
+  const { stdout } = await promisify(execFile)(
+    helmPath(),
+    [
+      ...[
+        'template',
+        'sigil',
+        chartFolder,
+        '-n',
+        'sigil',
+        '--dry-run=server',
+        '--disable-openapi-validation',
+        '--take-ownership',
+      ],
+      ...['--kubeconfig', '/dev/null', '--kube-apiserver', server, ...flags],
+    ],
+    { env: { ...process.env, KUBECACHEDIR: temporaryFolder() } },
+  );
+  return stdout.includes('legacy_sidecars = false');
+}
+
+const identity = { 'sigil-identity': { TRUST_DOMAIN: 'example.org', CLUSTER_NAME: 'main' } };
+
+test('a new installation ignores sidecars of 0.2, unless it finds an earlier one or pins the webhook', async (t) => {
+  assert.equal(await endsSupport(t, {}), true);
+  assert.equal(await endsSupport(t, identity), false);
+  assert.equal(await endsSupport(t, {}, '--set-string', 'mesh.webhook.imageTag=0.1.0'), false);
+});
+
+test('an upgrade keeps what the installed server does about sidecars of 0.2, unless a value chooses', async (t) => {
+  const upgrade = (config: string, ...flags: string[]) =>
+    endsSupport(
+      t,
+      { ...identity, 'sigil-server': { 'server.conf': config } },
+      '--is-upgrade',
+      ...flags,
+    );
+  assert.equal(await upgrade('mesh {}'), false);
+  assert.equal(await upgrade('legacy_sidecars = false'), true);
+  assert.equal(
+    await upgrade('legacy_sidecars = false', '--set', 'mesh.legacySidecars=support'),
+    false,
+  );
+});
+
+test('without access to the cluster, the chart ignores sidecars of 0.2 only if told to', () => {
+  const supports = (mesh: object) =>
+    loadServerConfig(configsOf(render({ mesh }))('server')).registration[0]?.mesh
+      ?.supportsLegacySidecars;
+  assert.deepEqual([{}, { legacySidecars: 'ignore' }].map(supports), [true, false]);
+});
