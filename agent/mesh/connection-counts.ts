@@ -2,11 +2,11 @@ import { Alarm } from '../../common/clock/alarm.ts';
 import type { Clock } from '../../common/clock/clock.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import {
-  keepNewest,
   keyOfTotal,
   keepTotal,
   type ConnectionTotal,
 } from '../../mesh/connections/connection-total.ts';
+import { RecentPods } from '../../mesh/connections/recent-pods.ts';
 
 /** `mesh.proto` explains the fields. */
 type ReportedTotal = ConnectionTotal & { readonly added: number; readonly overflowed: boolean };
@@ -39,7 +39,7 @@ export class ConnectionCounts {
   readonly #options: ConnectionCountsOptions;
   readonly #alarm: Alarm;
   /** By pod, so that one busy pod cannot push out the others. */
-  readonly #pods = new Map<string, PodTallies>();
+  readonly #pods = new RecentPods<PodTallies>(maxPods);
   #serverRun: string | undefined;
 
   constructor(options: ConnectionCountsOptions) {
@@ -62,7 +62,7 @@ export class ConnectionCounts {
     keepTotal(tallies, key, tally);
     // A new tally raises the unacknowledged count, unless it evicted another unacknowledged tally.
     if (known === undefined && countUnacknowledged(tallies) === unacknowledgedBefore) pod.dropped++;
-    keepNewest(this.#pods, seen.pod, pod, maxPods);
+    this.#pods.set(seen.pod, pod);
     this.#alarm.ring();
   }
 
@@ -115,7 +115,7 @@ function countUnacknowledged(tallies: ReadonlyMap<string, Tally>): number {
   return count;
 }
 
-const maxPods = 256;
+const maxPods = { namespace: 256, total: 512 };
 const pageSize = 500;
 const minReportIntervalMs = 5_000;
 const foreverMs = 2 ** 40;

@@ -1,5 +1,6 @@
 // This folder defines the connection totals that agents report to the server. Memory per pod is bounded, and the public
 // address of a plaintext peer is never reported.
+import { parseSpiffeId } from '../../common/spiffe/spiffe-id.ts';
 
 /** Connections of one kind that one sidecar saw; `mesh.proto` explains the fields. */
 export interface ConnectionTotal {
@@ -29,7 +30,28 @@ export const outcomes = [
 
 const maxTotalsPerPod = 256;
 export const maxDetailLength = 200;
-export const maxSpiffeIdLength = 2048;
+
+/** Returns true for a valid SPIFFE ID. A sidecar belongs to its pod's owner, so it can report any text as one. */
+export function isSpiffeId(text: string): boolean {
+  try {
+    return text.startsWith('spiffe://') && parseSpiffeId(text) === text;
+  } catch {
+    return false;
+  }
+}
+
+/** Returns true if the texts and the port of a connection are what an honest sidecar could report. */
+export function isPlausible(
+  ids: readonly string[],
+  { port, detail }: Pick<ConnectionTotal, 'port' | 'detail'>,
+): boolean {
+  return (
+    ids.every((id) => id === '' || isSpiffeId(id)) &&
+    port <= 65_535 &&
+    detail.length <= maxDetailLength &&
+    /^[ -~…]*$/.test(detail)
+  );
+}
 
 export function keyOfTotal({
   pod,
@@ -41,17 +63,8 @@ export function keyOfTotal({
   return `${pod} ${outcome} ${address} ${port} ${peerId}`;
 }
 
-/** Stores a value as the newest entry, and evicts the oldest if the map has more than `max`. */
-export function keepNewest<T>(map: Map<string, T>, key: string, value: T, max: number): void {
-  map.delete(key);
-  map.set(key, value);
-  if (map.size <= max) return;
-  const [oldest = ''] = map.keys();
-  map.delete(oldest);
-}
-
 /**
- * Stores one of a pod's totals. Plaintext clients are evicted last, because losing one could prompt a premature
+ * Stores one of a pod's totals as its newest. Plaintext clients are evicted last, because losing one could prompt a premature
  * switch to strict mode.
  */
 export function keepTotal<T extends { readonly outcome: string }>(
@@ -60,8 +73,10 @@ export function keepTotal<T extends { readonly outcome: string }>(
   total: T,
 ): void {
   if (totals.size >= maxTotalsPerPod && !totals.has(key)) {
+    const [oldest = ''] = totals.keys();
     const [other] = totals.entries().find(([, { outcome }]) => outcome !== 'plain') ?? [];
-    if (other !== undefined) totals.delete(other);
+    totals.delete(other ?? oldest);
   }
-  keepNewest(totals, key, total, maxTotalsPerPod);
+  totals.delete(key);
+  totals.set(key, total);
 }

@@ -1,6 +1,7 @@
+import { isIP } from 'node:net';
 import {
+  isSpiffeId,
   maxDetailLength,
-  maxSpiffeIdLength,
   type ConnectionTotal,
   type outcomes,
 } from '../connections/connection-total.ts';
@@ -17,6 +18,8 @@ type Outcome = (typeof outcomes)[number];
 /**
  * Parses one entry of a sidecar's access log. Returns undefined if it is not reported. A public address is kept only for a
  * verified peer or an unreachable destination. An identity is a tag, or else in a logged certificate.
+ *
+ * The pod's owner can send any entry. Each text is validated, and copied, because a slice would retain the whole message.
  */
 export function readAccessLog(
   logName: string,
@@ -28,18 +31,18 @@ export function readAccessLog(
   const caller = tags['call'] === undefined ? undefined : parseCall(tags['call']).caller;
   const peerId = spiffeIdOrEmpty(caller ?? uriIn(tls?.peer_certificate_properties));
   const outcome = outcomeOf(logName, entry, caller, peerId);
-  if (outcome === undefined) return undefined;
   const called = entry.downstream_local_address?.socket_address;
+  const port = called?.port_value ?? 0;
+  if (outcome === undefined || port > 65_535) return undefined;
   const isOutbound = outcome === 'sent_plain' || outcome === 'unreachable';
-  const address =
-    (isOutbound ? called : entry.downstream_remote_address?.socket_address)?.address.slice(0, 45) ??
-    '';
+  const peer = isOutbound ? called : entry.downstream_remote_address?.socket_address;
+  const address = addressOrEmpty(peer?.address ?? '');
   const isVerified = peerId !== '' && outcome !== 'handshake_failed';
   return {
     pod,
     outcome,
     address: isVerified || outcome === 'unreachable' || isPrivate(address) ? address : '',
-    port: called?.port_value ?? 0,
+    port,
     own_id: spiffeIdOrEmpty(tags['own_id'] ?? uriIn(tls?.local_certificate_properties)),
     peer_id: isVerified ? peerId : '',
     detail: detailOf(outcome, entry),
@@ -83,7 +86,7 @@ function detailOf(outcome: Outcome, entry: Entry): string {
 function shortenRequest(request: string): string {
   const [start] = /^[A-Z-]{1,32} (\/[-\w.~:]{0,64}(?=\/|$)){0,2}/.exec(request) ?? [];
   if (start === undefined) return '';
-  return Buffer.from(start === request ? start : `${start}/…`).toString();
+  return copyOf(start === request ? start : `${start}/…`);
 }
 
 function uriIn(certificate: Certificate | null | undefined): string {
@@ -91,13 +94,21 @@ function uriIn(certificate: Certificate | null | undefined): string {
 }
 
 function spiffeIdOrEmpty(text: string): string {
-  return text.startsWith('spiffe://') && text.length <= maxSpiffeIdLength ? text : '';
+  return isSpiffeId(text) ? copyOf(text) : '';
 }
 
-/** Returns BoringSSL's name for a failure, or else its text. The result is copied, because a slice would retain the whole string. */
+function addressOrEmpty(text: string): string {
+  return text.length <= 45 && isIP(text) !== 0 ? text : '';
+}
+
+/** Returns BoringSSL's name for a failure, or else its text in visible ASCII. */
 function causeIn(failure: string): string {
   const cause = /OPENSSL_internal:(\w+)/.exec(failure)?.[1] ?? failure;
-  return Buffer.from(cause.slice(0, maxDetailLength)).toString();
+  return copyOf(cause.slice(0, maxDetailLength).replaceAll(/[^ -~]/g, '?'));
+}
+
+function copyOf(text: string): string {
+  return Buffer.from(text).toString();
 }
 
 /** AccessLogType.TcpPeriodic. */

@@ -1,4 +1,5 @@
 import { formatRfc3339 } from '../../common/cli/go-time.ts';
+import { oneLine } from '../../common/text/one-line.ts';
 import type { Answer, Cell, Section, Sheet } from '../console/sheet.ts';
 
 type Document = ReturnType<typeof documentOf>;
@@ -36,7 +37,7 @@ export function documentText({ title, verdict, gaps, facts, sections, scope }: D
     ),
     scope,
   ];
-  return joined(paragraphs, '\n\n').replace(/(?!\n)[\p{Cc}\p{Cf}]/gu, '\ufffd');
+  return joined(paragraphs, '\n\n').split('\n').map(oneLine).join('\n');
 }
 
 function sectionOf({ title, text = '', steps = [], table, code = '' }: Section) {

@@ -141,14 +141,16 @@ export async function meshWorld(t: TestContext, block: object = {}, keys: object
   };
   world.put(objectOf('Node', 'n1'), meshNamespace('shop'));
   const mesh = await startServer();
+  const putPolicy = (policy: KubeObject) => world.cluster.put(meshPoliciesPath(''), policy);
   return {
     ...world,
     mesh,
     metrics,
     startServer,
+    putPolicy,
     /** Stores MeshPolicy objects and advances the clock by 100 ms. */
     apply: async (...policies: readonly KubeObject[]) => {
-      for (const policy of policies) world.cluster.put(meshPoliciesPath(''), policy);
+      for (const policy of policies) putPolicy(policy);
       await clock.advance(100);
     },
     /**

@@ -1,10 +1,11 @@
 import { defineCommand, exitCodes } from '../../../common/cli/command.ts';
 import { readInput } from '../../../common/cli/files.ts';
-import { durationFlag, stringFlag } from '../../../common/cli/flags.ts';
+import { booleanFlag, durationFlag, stringFlag } from '../../../common/cli/flags.ts';
 import { printMessage } from '../../../common/cli/output.ts';
 import { messageOf, SpiffeError } from '../../../common/errors/spiffe-error.ts';
 import { meshService, type ObservationCoverage } from '../../../common/rpc/services/server-mesh.ts';
 import { isJsonObject } from '../../../common/text/json-object.ts';
+import { oneLine } from '../../../common/text/one-line.ts';
 import { span } from '../../console/wording.ts';
 import { adminFlags, withServer } from '../shared/admin-connection.ts';
 import { connectionsText } from './mesh-text.ts';
@@ -26,7 +27,7 @@ const suggest = defineCommand({
       client.call(meshService.SuggestPolicies, request),
     );
     const header = coverageLines(answer.coverage ? [answer.coverage] : []).map(
-      (line) => `# ${line}\n`,
+      (line) => `# ${oneLine(line)}\n`,
     );
     const body =
       answer.documents.map((text) => `---\n${text}`).join('') || '# No pod has a sidecar.\n';
@@ -42,6 +43,7 @@ const check = defineCommand({
     ...commonFlags,
     f: stringFlag('A YAML or JSON file with MeshPolicy objects; - is standard input'),
     namespace: stringFlag('The namespace of policies that name none'),
+    failOnGaps: booleanFlag('Also fail if calls may be missing from the observations'),
   },
   run: async (flags, io) => {
     if (flags.f === '') throw new SpiffeError('INVALID_ARGUMENT', '-f is required');
@@ -51,20 +53,23 @@ const check = defineCommand({
       client.call(meshService.CheckPolicies, request),
     );
     const { cut_off: cutOff, cut_off_total: total, warnings, coverage } = answer;
+    const failsOnGaps = flags.failOnGaps && coverage.some(({ gaps }) => gaps.length > 0);
     const lines = [
       ...coverageLines(coverage),
       ...warnings.map((warning) => `WARNING: ${warning}.`),
       total === 0
         ? 'No observed call would be denied.'
         : `Observed calls that would be denied: ${total}.`,
+      ...(failsOnGaps ? ['The observations have gaps, and -failOnGaps is set.'] : []),
     ];
     printMessage(
       io,
       flags.output,
       answer,
-      () => `${total === 0 ? '' : connectionsText(cutOff, 'workload')}${lines.join('\n')}\n`,
+      () =>
+        `${total === 0 ? '' : connectionsText(cutOff, 'workload')}${lines.map(oneLine).join('\n')}\n`,
     );
-    return total === 0 ? exitCodes.ok : exitCodes.failed;
+    return total === 0 && !failsOnGaps ? exitCodes.ok : exitCodes.failed;
   },
 });
 

@@ -5,6 +5,7 @@ import type {
   MeshPod,
   NamespaceFinding,
 } from '../../../common/rpc/services/server-mesh.ts';
+import { oneLine } from '../../../common/text/one-line.ts';
 
 export function statusText(pods: readonly MeshPod[]): string {
   if (pods.length === 0) return 'No pod has a sidecar or a namespace with the label sigil/mesh.\n';
@@ -71,7 +72,7 @@ function policyLine({ outcome, message }: CallVerdict['policies'][number]): stri
 }
 
 function withDetails(line: string, details: readonly string[]): string {
-  return `${[line, ...details.filter(Boolean)].join('\n  ')}\n`;
+  return `${[line, ...details.filter(Boolean)].map(oneLine).join('\n  ')}\n`;
 }
 
 const headings: Readonly<Record<string, string>> = {

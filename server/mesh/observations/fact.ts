@@ -4,12 +4,15 @@
  */
 import { hash } from 'node:crypto';
 import type { Labels } from '../../../common/kube/kube-object.ts';
+import { isPlausible } from '../../../mesh/connections/connection-total.ts';
 import type { SidecarReport } from '../../../mesh/xds/sidecar-report.ts';
 import { isOutbound, type Connection } from '../report/connection-log.ts';
 
+type Edge = Omit<Connection, 'count' | 'last_seen_ms'>;
+
 export type Fact =
   /** `from` and `to` name the pods of the newest such connection. */
-  | ({ readonly kind: 'connection' } & Omit<Connection, 'count' | 'last_seen_ms'>)
+  | ({ readonly kind: 'connection' } & Edge)
   /** A sidecar of the workload reported. The labels and ports let a policy be evaluated while none of its pods runs. */
   | {
       readonly kind: 'workload';
@@ -46,20 +49,42 @@ export function subjectOf(fact: Fact): string {
 }
 
 /** Returns a key that is equal for connections that differ only in their pods. */
-export function edgeOf({
-  from,
-  to,
-  port,
-  outcome,
-}: Omit<Connection, 'count' | 'last_seen_ms'>): string {
-  const ends = [from, to].flatMap((end) => [stableName(end.workload) || end.name, end.spiffe_id]);
-  return [...ends, port, outcome].join(' ');
+export function edgeOf(connection: Edge): string {
+  const { from, to, port, outcome } = connection;
+  const called = stableName(to.workload) || to.name;
+  return [callerNameOf(connection), from.spiffe_id, called, to.spiffe_id, port, outcome].join(' ');
 }
 
-/** Returns a fact's lane, the group of rows that share a limit. So neither a port scan nor another workload displaces a workload's callers. */
+/** Returns the name under which a caller's connections are stored. A plaintext client has no identity, so it keeps its own name. */
+export function callerNameOf({ from, outcome }: Edge): string {
+  const isShared = from.spiffe_id !== '' || isOutbound(outcome);
+  return (isShared ? sharedName(from.workload) : stableName(from.workload)) || from.name;
+}
+
+/** Returns a fact's lane: the rows of one workload with one outcome. So neither a port scan nor another workload displaces its callers. */
 export function laneOf(fact: Fact): string {
   if (fact.kind !== 'connection') return fact.kind;
-  return `${stableName((isOutbound(fact.outcome) ? fact.from : fact.to).workload)} ${fact.outcome}`;
+  const reporter = isOutbound(fact.outcome) ? callerNameOf(fact) : stableName(fact.to.workload);
+  return `${reporter} ${fact.outcome}`;
+}
+
+/** Returns false for a row that a server of version 0.3 stored without today's checks. */
+export function isValid(fact: Fact): boolean {
+  if (fact.kind !== 'connection')
+    return 'node' in fact || fact.workload.length <= maxWorkloadLength;
+  const ends = [fact.from, fact.to];
+  return (
+    ends.every(({ workload }) => workload.length <= maxWorkloadLength) &&
+    isPlausible(
+      ends.map((end) => end.spiffe_id),
+      fact,
+    )
+  );
+}
+
+/** Maps the workloads that run once under a new name, such as bare pods and Jobs, to one name for each kind and namespace. */
+export function sharedName(workload: string): string {
+  return stableName(workload).replace(/^([^/]+\/(Pod|Job|Workflow|TaskRun)\/).*/, '$1');
 }
 
 /** Maps a CronJob's Jobs, whose names end with their scheduled minute, to the CronJob. */
@@ -71,3 +96,6 @@ export function stableName(workload: string): string {
 export function namespaceOf(name: string): string {
   return name.split('/', 1)[0] ?? '';
 }
+
+/** A namespace, a kind and a name. */
+const maxWorkloadLength = 600;

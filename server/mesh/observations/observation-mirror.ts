@@ -1,7 +1,8 @@
 import type { Clock } from '../../../common/clock/clock.ts';
 import type { ObservationStore, ObservationUpdate } from '../../datastore/observation-store.ts';
 import { Groups } from '../../cluster/groups.ts';
-import { keyOf, laneOf, subjectOf, type Fact, type Observation } from './fact.ts';
+import { isValid, keyOf, laneOf, subjectOf, type Fact, type Observation } from './fact.ts';
+import { RowQuota } from './row-quota.ts';
 
 interface MirrorOptions {
   readonly cluster: string;
@@ -23,9 +24,9 @@ export class ObservationMirror {
   readonly #options: MirrorOptions;
   readonly #rows = new Map<string, Observation>();
   readonly #pending = new Map<string, Pending>();
-  /** The keys of rows that are stored or pending. */
+  /** The keys of the stored rows. */
   readonly #lanes = new Groups<string>();
-  #size = 0;
+  readonly #quota = new RowQuota();
   #position = 0;
   #syncing: Promise<unknown> = Promise.resolve();
 
@@ -45,11 +46,10 @@ export class ObservationMirror {
     return [...this.#lanes.of(laneOf(fact))].flatMap((key) => this.#rows.get(key) ?? []);
   }
 
-  /** Queues a sighting for the next `sync`. Returns false if the fact is new and a row limit is reached. */
+  /** Queues a sighting for the next `sync`. Returns false if its row does not fit. */
   note(fact: Fact, { atMs, added = 0, minCount = 0 }: Sighting): boolean {
     const key = keyOf(fact.kind, subjectOf(fact));
-    const lane = this.#lanes.of(laneOf(fact));
-    if (!lane.has(key) && !hasCapacity(fact, lane.size, this.#size)) return false;
+    if (!this.#quota.admit(key, fact)) return false;
     this.#queue({ key, fact, added, minCount, firstMs: atMs, lastMs: atMs });
     return true;
   }
@@ -72,8 +72,10 @@ export class ObservationMirror {
       if (row.lastMs >= beforeMs || this.#pending.has(key)) continue;
       this.#rows.delete(key);
       this.#lanes.delete(laneOf(row), key);
-      this.#size--;
     }
+    this.#quota.clear();
+    for (const row of this.#rows.values()) this.#charge(row);
+    for (const { fact } of this.#pending.values()) this.#charge(fact);
     return store.prune(cluster, beforeMs);
   }
 
@@ -86,13 +88,11 @@ export class ObservationMirror {
       minCount: Math.max(before.minCount, update.minCount),
       firstMs: Math.min(before.firstMs, update.firstMs),
     });
-    this.#index(key, update.fact);
   }
 
-  #index(key: string, fact: Fact): void {
-    const lane = laneOf(fact);
-    if (!this.#lanes.of(lane).has(key)) this.#size++;
-    this.#lanes.add(lane, key);
+  /** Charges a row under today's key, so that the rows which version 0.3 stored for each short-lived pod count once. */
+  #charge(fact: Fact): void {
+    this.#quota.add(keyOf(fact.kind, subjectOf(fact)), fact);
   }
 
   async #write(what: 'all' | 'due'): Promise<void> {
@@ -124,25 +124,17 @@ export class ObservationMirror {
       const rows = await store.since(cluster, this.#position, pageSize);
       for (const { key, position, data, ...seen } of rows) {
         const fact = JSON.parse(data) as Fact;
-        this.#rows.set(key, { ...fact, ...seen });
-        this.#index(key, fact);
         this.#position = position;
+        if (!isValid(fact)) continue;
+        this.#rows.set(key, { ...fact, ...seen });
+        this.#lanes.add(laneOf(fact), key);
+        this.#charge(fact);
       }
       isMore = rows.length === pageSize;
     }
   }
 }
 
-/** Half of the cluster's rows are reserved for the calls that policies are made from. Overflows and nodes are always recorded. */
-function hasCapacity(fact: Fact, inLane: number, inCluster: number): boolean {
-  if (fact.kind === 'workload') return inCluster < maxRows;
-  if (fact.kind !== 'connection') return inLane < maxRows;
-  const isAccepted = fact.outcome === 'mtls' || fact.outcome === 'plain';
-  return inLane < maxRowsPerLane && inCluster < (isAccepted ? maxRows : maxRows / 2);
-}
-
-const maxRows = 50_000;
-const maxRowsPerLane = 1_024;
 const pageSize = 1_000;
 /** How long a repeated mTLS connection may wait. These are nearly all updates, and a delay makes no report more optimistic. */
 const maxDelayMs = 30_000;

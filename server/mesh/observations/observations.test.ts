@@ -4,6 +4,7 @@ import { webToOrders, withReportingShop } from '../../../testkit/mesh/mesh-repor
 import { meshPod, meshService } from '../../../testkit/mesh/mesh-world.ts';
 import { idOf } from '../../../testkit/mesh/mesh.ts';
 import { workloadConnections } from './connections.ts';
+import type { Fact } from './fact.ts';
 
 const dayMs = 86_400_000;
 const prove = 'mesh prove $SOCKET -from shop/web -to shop/orders -wait 0s';
@@ -101,6 +102,45 @@ test('the observations of a port scan are limited, displace no caller, and are r
       (await run('mesh policy suggest $SOCKET -namespace shop')).out,
       /# WARNING: .*orders had too many kinds[^]*serviceAccount: web/,
     );
+  }));
+
+test('the bare pods and Jobs of one identity share a row for each kind, as callers and as reporters', (t) =>
+  withReportingShop(t, async ({ report, after, mesh }) => {
+    for (const at of [1, 2, 3, 4]) {
+      const [pod, address] = [`shop/task-${at}`, `10.0.1.${at}`];
+      const ownerReferences = [{ kind: 'Job', name: `job${at}`, controller: at > 2 }];
+      await after(meshPod(pod, { address, metadata: { ownerReferences } }));
+      await report(
+        webToOrders({ address, peer_id: idOf('task') }),
+        webToOrders({ pod, outcome: 'sent_plain', address: '', own_id: '', peer_id: '' }),
+      );
+    }
+    assert.deepEqual(
+      workloadConnections(mesh, () => true).map(({ count }) => count),
+      [2, 2, 2, 2],
+    );
+    assert.equal(mesh.observations.all('workload').length, 1);
+  }));
+
+test('of the rows that version 0.3 stored, those of bare pods count once, and those with an invalid ID are ignored', (t) =>
+  withReportingShop(t, async ({ report, run, store, mesh, clock }) => {
+    const end = (workload: string, id: string) =>
+      ({ kind: 'pod', name: 'shop/gone', workload, spiffe_id: id }) as const;
+    const rows = Array.from({ length: 1_025 }, (_, at) => {
+      const fact: Fact = {
+        ...{ kind: 'connection', port: 8080, outcome: 'mtls', detail: '' },
+        from: end(`shop/Pod/task-${at}`, idOf(at === 0 ? 'a\u2028stolen' : 'task')),
+        to: end('shop/Deployment/orders', idOf('orders')),
+      };
+      const seen = { added: 1, minCount: 1, firstMs: clock.now(), lastMs: clock.now() };
+      return { key: String(at), data: JSON.stringify(fact), ...seen };
+    });
+    await store.observations.merge(mesh.name, rows, clock.now());
+    await mesh.observations.sync('all');
+    await report(webToOrders());
+    const { out } = await run('mesh policy suggest $SOCKET -namespace shop');
+    assert.match(out, /serviceAccount: web/);
+    assert.doesNotMatch(out, /stolen|too many/);
   }));
 
 test("mesh policy suggest reports the observed period, an overflow at the agent, and a node's outage", (t) =>

@@ -1,5 +1,5 @@
 import { isOutbound, type Report } from '../report/connection-log.ts';
-import { stableName, type Fact } from './fact.ts';
+import { sharedName, stableName, type Fact } from './fact.ts';
 import type { ObservationMirror } from './observation-mirror.ts';
 
 /** How often a server records which agents are connected to it. */
@@ -20,11 +20,15 @@ export function recordReport(mirror: ObservationMirror, report: Report, nowMs: n
       added: Math.min(added, maxCount),
       minCount: Math.min(count, maxCount),
     });
+  const { labels, sidecar: { httpPorts = [] } = {} } = pod;
+  // A short-lived pod that only calls others needs no row of its own.
+  const isDescribed =
+    (isOutbound(fact.outcome) && sharedName(workload) !== workload) ||
+    (Object.keys(labels).length <= maxLabels &&
+      mirror.note({ kind: 'workload', workload, labels, httpPorts }, { atMs }));
   // Lost outbound connections hide no caller of this workload.
-  if (isOverflowed || (!isStored && !isOutbound(fact.outcome)))
+  if (isOverflowed || (!(isStored && isDescribed) && !isOutbound(fact.outcome)))
     mirror.note({ kind: 'overflow', workload }, { atMs });
-  const httpPorts = pod.sidecar?.httpPorts ?? [];
-  mirror.note({ kind: 'workload', workload, labels: pod.labels, httpPorts }, { atMs });
 }
 
 /** Records that the agent of a node is connected, and a gap if it was disconnected for a while. Call it after a `sync`. */
@@ -58,4 +62,5 @@ function isStoredWithCaller(
 
 /** Longer than a restart of an agent or a server usually takes. */
 const minGapMs = 120_000;
+const maxLabels = 256;
 const maxCount = 2 ** 32;

@@ -1,4 +1,5 @@
 import type { Counter } from '../../../common/telemetry/metrics.ts';
+import { Groups } from '../../cluster/groups.ts';
 import type { Pod } from '../model/facts.ts';
 import type { Report } from '../report/connection-log.ts';
 import type { Notice } from '../report/pod-events.ts';
@@ -11,7 +12,9 @@ type DenialCounter = Counter<'cluster' | 'mode' | 'caller' | 'called'>;
 export class Denials {
   readonly #mesh: Mesh;
   readonly #counter: DenialCounter;
-  readonly #pairs = new Set<string>();
+  /** The pairs of identities that the metric names, by called namespace. */
+  readonly #pairs = new Groups<string>();
+  #pairCount = 0;
   readonly #notices = new Map<string, readonly [Pod, Notice]>();
 
   constructor(mesh: Mesh, counter: DenialCounter) {
@@ -26,9 +29,9 @@ export class Denials {
     if (!isDenied && verdict?.outcome !== 'would_deny') return;
     const caller = callerOf(connection);
     const called = connection.to.spiffe_id || (this.#mesh.objects.idsOf(pod)[0] ?? '');
-    const pair = `${caller} ${called}`;
-    if (this.#pairs.size < maxPairs) this.#pairs.add(pair);
-    const ends = this.#pairs.has(pair) ? { caller, called } : { caller: 'other', called: 'other' };
+    const ends = this.#admit(pod.namespace, `${caller} ${called}`)
+      ? { caller, called }
+      : { caller: 'other', called: 'other' };
     this.#counter.inc(
       { cluster: this.#mesh.name, mode: isDenied ? 'enforce' : 'audit', ...ends },
       added,
@@ -49,7 +52,16 @@ export class Denials {
     this.#notices.clear();
     return notices;
   }
+
+  #admit(namespace: string, pair: string): boolean {
+    const known = this.#pairs.of(namespace);
+    if (known.has(pair)) return true;
+    if (known.size >= maxPairs.namespace || this.#pairCount >= maxPairs.total) return false;
+    this.#pairs.add(namespace, pair);
+    this.#pairCount++;
+    return true;
+  }
 }
 
 /** Bounds the label values of the metric. */
-const maxPairs = 1_000;
+const maxPairs = { namespace: 1_000, total: 2_000 };

@@ -8,13 +8,23 @@ import { judgePodCall } from './verdict.ts';
 
 /** Adds the policy verdicts to each route of a call. A route is `denied` if every pod behind it denies the call. */
 export function explainWithPolicies(mesh: ClusterMesh, from: Pod, to: Pod | Service) {
+  const [ownId] = mesh.objects.idsOf(from);
   return explainCall(mesh, from, to).map((path) => {
     const callers =
       { mtls: mesh.objects.idsOf(from), plain: [plaintextCaller] }[path.outcome as string] ?? [];
     const verdicts = backendsOf(mesh, to, path.via).flatMap(({ pod, port }) =>
       callers.map((caller) => {
         const verdict = judgePodCall(mesh, caller, pod, port);
-        return verdict && { ...verdict, message: `port ${port}: ${verdict.message}` };
+        if (verdict === undefined) return undefined;
+        // A caller with a sidecar needs mTLS, and not a rule that admits every plaintext client.
+        const asMtls =
+          caller === plaintextCaller && verdict.outcome !== 'allowed' && ownId !== undefined
+            ? judgePodCall(mesh, ownId, pod, port)
+            : undefined;
+        const message = asMtls
+          ? `no rule allows plaintext; remove its cause. With mTLS, the call is ${asMtls.outcome === 'allowed' ? 'allowed' : 'not allowed either:'} ${asMtls.message}`
+          : verdict.message;
+        return { ...verdict, message: `port ${port}: ${message}` };
       }),
     );
     const isDenied = verdicts.length > 0 && verdicts.every((one) => one?.outcome === 'denied');

@@ -173,8 +173,29 @@ test('mesh explain says why a denied call is plain', (t) =>
     await apply(meshPolicy('shop/orders', fromWeb(8080)));
     assert.match(
       (await run(explain)).out,
-      /denied: the called sidecar denies the call, which is plain: pod shop\/web-1 has no sidecar\n {2}policy: denied: .*plaintext: true/,
+      /denied: the called sidecar denies the call, which is plain: pod shop\/web-1 has no sidecar\n {2}policy: denied: .*make the call mTLS; or, to admit every plaintext client, add/,
     );
+  }));
+
+test('mesh explain advises no rule for plaintext to a caller that has a sidecar', (t) =>
+  withReportingShop(t, async ({ run, apply, after }) => {
+    await after(meshPod('shop/web-1', { annotations: { 'sigil/exclude-outbound-ports': '80' } }));
+    await apply(meshPolicy('shop/orders', fromWeb(8080)));
+    const { out } = await run('mesh explain $SOCKET -from shop/web-1 -to shop/orders');
+    assert.match(out, /exclude-outbound-ports\n.*With mTLS, the call is allowed by rules\[0\]/);
+    assert.doesNotMatch(out, /plaintext: true/);
+  }));
+
+test('mesh policy check fails on a gap in the observations only with -failOnGaps', (t) =>
+  withReportingShop(t, async ({ run, report }) => {
+    const file = fileOf(meshPolicy('shop/orders', fromWeb(8080)));
+    const codes = async () => [
+      (await run(check, file)).code,
+      (await run(`${check} -failOnGaps`, file)).code,
+    ];
+    assert.deepEqual(await codes(), [0, 0]);
+    await report(webToOrders({ overflowed: true }));
+    assert.deepEqual(await codes(), [0, 1]);
   }));
 
 test("mesh explain evaluates a call to a pod's own address by the called port alone", (t) =>

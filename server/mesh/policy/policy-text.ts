@@ -1,4 +1,5 @@
 import type { Labels } from '../../../common/kube/kube-object.ts';
+import { oneLine } from '../../../common/text/one-line.ts';
 import { policyApiVersion, type PolicyCaller } from '../../../mesh/policy/resource.ts';
 
 interface PolicyDraft {
@@ -25,12 +26,10 @@ export function policyText({ namespace, name, labels, notes, rules }: PolicyDraf
       ...from.map((one) => `    - ${callerText(one)}`),
       `  ports: [${ports.join(', ')}]`,
     ];
-    return warning === undefined
-      ? lines
-      : [`WARNING: ${warning}`, ...lines].map((line) => `# ${line}`);
+    return warning === undefined ? lines : [`WARNING: ${warning}`, ...lines].map(commentOf);
   });
   const lines = [
-    ...notes.map((note) => `# ${note}`),
+    ...notes.map(commentOf),
     `apiVersion: ${policyApiVersion}`,
     'kind: MeshPolicy',
     `metadata: ${flowMap({ name, namespace })}`,
@@ -41,6 +40,11 @@ export function policyText({ namespace, name, labels, notes, rules }: PolicyDraf
     ...ruleLines.map((line) => `    ${line}`),
   ];
   return `${lines.join('\n')}\n`;
+}
+
+/** Returns a YAML comment that no text can end. */
+export function commentOf(text: string): string {
+  return `# ${oneLine(text)}`;
 }
 
 /** Formats a caller as one line of YAML, such as `{ serviceAccount: web }`. */
@@ -59,5 +63,5 @@ function scalar(value: string | true | undefined): string {
     typeof value === 'string' &&
     /^[a-z][-\w./]*$/i.test(value) &&
     !/^(y|n|yes|no|on|off|true|false|null)$/i.test(value);
-  return isPlain ? value : JSON.stringify(value);
+  return isPlain ? value : oneLine(JSON.stringify(value));
 }

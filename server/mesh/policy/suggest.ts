@@ -5,7 +5,7 @@ import { foreignDomainsOf } from '../model/federation.ts';
 import type { Connection } from '../report/connection-log.ts';
 import { referenceOf } from './caller-index.ts';
 import { observedWorkloads, type ObservedWorkload } from './observed-workloads.ts';
-import { callerText, policyText, type RuleDraft } from './policy-text.ts';
+import { callerText, commentOf, policyText, type RuleDraft } from './policy-text.ts';
 import { callerOf } from './verdict.ts';
 
 type Mesh = Pick<ClusterMesh, 'objects' | 'observations' | 'callers' | 'trustDomain'>;
@@ -18,7 +18,7 @@ export function suggestPolicies(mesh: Mesh, namespace: string, sinceMs: number):
     const [, kind = '', name = ''] = workload.name.split('/');
     const { labels, alsoSelected } = selectorFor(workload, workloads);
     if (Object.keys(labels).length === 0)
-      return `# WARNING: no policy for ${kind} ${name}: its pods share no label to select them by.\n`;
+      return `${commentOf(`WARNING: no policy for ${kind} ${name}: its pods share no label to select them by.`)}\n`;
     const rules = rulesFor(mesh, namespace, workload.calls);
     const unregistered = new Set(
       rules
@@ -69,7 +69,8 @@ function rulesFor({ callers }: Mesh, namespace: string, calls: readonly Connecti
   );
   if (plaintext.length === 0) return rules;
   const names = new Set(plaintext.map(({ from }) => from.workload || 'unknown clients'));
-  const warning = `plaintext calls came from ${[...names].sort().join(', ')}. This rule would admit every plaintext client.`;
+  const more = names.size > maxNames ? ` and ${names.size - maxNames} more` : '';
+  const warning = `plaintext calls came from ${[...names].sort().slice(0, maxNames).join(', ')}${more}. This rule would admit every plaintext client.`;
   return [...rules, { from: [{ plaintext: true }], ports: portsOf(plaintext), warning }];
 }
 
@@ -96,6 +97,7 @@ function chunks<T>(items: readonly T[], size: number): T[][] {
   return [...Map.groupBy(items, (_, index) => Math.floor(index / size)).values()];
 }
 
+const maxNames = 100;
 /** As in the CRD. */
 const maxCallersPerRule = 256;
 const namingLabel = /^(app|k8s-app|name|component|app\.kubernetes\.io\/(name|instance|component))$/;

@@ -65,16 +65,22 @@ export function judgeCall(
         message: `by rules[${index}] of policy ${namespace}/${name}${limit}`,
       };
   }
-  const names = deciding.map(({ name }) => `${namespace}/${name}`).join(' or ');
+  const listed = deciding.slice(0, maxNames).map(({ name }) => `${namespace}/${name}`);
+  const more = deciding.length > maxNames ? [`${deciding.length - maxNames} more`] : [];
+  const names = [...listed, ...more].join(' or ');
   const [method, path] = request?.split(' ') ?? [];
   const http =
     request === undefined
       ? ''
       : `, http: [{ methods: [${method}], pathPrefix: ${path?.endsWith(':') ? `'${path}'` : path} }]`;
   const rule = `{ from: [${callerText(callers.callerFor(caller, namespace))}], ports: [${port}]${http} }`;
+  const advice =
+    caller === plaintextCaller
+      ? `make the call mTLS; or, to admit every plaintext client, add ${rule}`
+      : `to allow it, add ${rule}`;
   return {
     outcome: enforcing.length > 0 ? 'denied' : 'would_deny',
-    message: `no rule of policy ${names} allows it; to allow it, add ${rule}`,
+    message: `no rule of policy ${names} allows it; ${advice}`,
   };
 }
 
@@ -140,3 +146,5 @@ export function callerOf({ from }: Connection): string {
 export function requestOf({ outcome, detail }: Connection): string | undefined {
   return (outcome === 'denied' || outcome === 'would_deny') && detail !== '' ? detail : undefined;
 }
+
+const maxNames = 8;

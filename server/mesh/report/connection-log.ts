@@ -1,14 +1,13 @@
 // This folder builds the reports behind the `mesh` commands, the console and pod events. Reports only read the mesh's state, and
 // an agent can report connections only for the pods on its own node.
 import {
-  keepNewest,
+  isPlausible,
   keyOfTotal,
-  maxDetailLength,
-  maxSpiffeIdLength,
   keepTotal,
   outcomes,
   type ConnectionTotal,
 } from '../../../mesh/connections/connection-total.ts';
+import { RecentPods } from '../../../mesh/connections/recent-pods.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import type { MeshObjects } from '../model/mesh-objects.ts';
 
@@ -51,9 +50,8 @@ export function isOutbound(outcome: string): boolean {
 /** The newest connections that agents reported to this server, pod by pod, with names in place of addresses. */
 export class ConnectionLog {
   readonly #objects: MeshObjects;
-  /** By pod, so that one busy pod cannot push out the others. The least recently updated pod comes first. */
-  readonly #pods = new Map<string, Map<string, Connection>>();
-  #bytes = 0;
+  /** By pod, so that one busy pod cannot push out the others. */
+  readonly #pods = new RecentPods<Map<string, Connection>>(maxBytes);
 
   constructor(objects: MeshObjects) {
     this.#objects = objects;
@@ -69,7 +67,8 @@ export class ConnectionLog {
     const key = keyOfTotal(total);
     const ofPod = this.#pods.get(pod.key) ?? new Map<string, Connection>();
     const before = ofPod.get(key);
-    const own = endOf(pod, total.own_id);
+    const isStolen = this.#objects.isOfOtherNamespace(total.own_id, pod.namespace);
+    const own = endOf(pod, isStolen ? '' : total.own_id);
     const owner = this.#findOwner(total);
     const known = owner === undefined ? before?.[isOutbound(outcome) ? 'to' : 'from'] : undefined;
     const other =
@@ -87,22 +86,11 @@ export class ConnectionLog {
       last_seen_ms: total.last_seen_ms,
       hides_client_address: total.hides_client_address === true,
     };
-    this.#bytes -= bytesOf(ofPod);
     keepTotal(ofPod, key, connection);
-    this.#bytes += bytesOf(ofPod);
-    keepNewest(this.#pods, pod.key, ofPod, Infinity);
-    if (this.#bytes > maxBytes) this.#forgetOldest();
+    this.#pods.set(pod.key, ofPod, bytesOf(ofPod));
     // An agent that missed the answer to a report sends its increments again. One that restarted counts from zero.
     const unseen = before === undefined || before.count > count ? count : count - before.count;
     return { pod, connection, added: Math.min(added, unseen), isOverflowed: overflowed };
-  }
-
-  #forgetOldest(): void {
-    for (const [name, ofPod] of this.#pods) {
-      if (this.#bytes <= maxBytes) return;
-      this.#bytes -= bytesOf(ofPod);
-      this.#pods.delete(name);
-    }
   }
 
   /** Returns the matching connections, newest first. */
@@ -144,21 +132,13 @@ function endOf(owner: Pod | Service | undefined, spiffeId: string): End {
   };
 }
 
-function isWellFormed({
-  outcome,
-  address,
-  own_id: own,
-  peer_id: peer,
-  detail,
-  last_seen_ms: lastSeenMs,
-}: ConnectionTotal): boolean {
+/** An agent of version 0.3 passes on whatever its sidecars log. */
+function isWellFormed(total: ConnectionTotal): boolean {
   return (
-    outcomes.some((known) => known === outcome) &&
-    address.length <= 45 &&
-    detail.length <= maxDetailLength &&
-    Math.max(own.length, peer.length) <= maxSpiffeIdLength &&
-    !/\p{Cc}/u.test(own + peer + detail) &&
-    lastSeenMs < 8e15
+    outcomes.some((known) => known === total.outcome) &&
+    total.address.length <= 45 &&
+    isPlausible([total.own_id, total.peer_id], total) &&
+    total.last_seen_ms < 8e15
   );
 }
 
@@ -170,4 +150,4 @@ function bytesOf(connections: ReadonlyMap<string, Connection>): number {
   return bytes;
 }
 
-const maxBytes = 96 * 1024 * 1024;
+const maxBytes = { namespace: 48 * 1024 * 1024, total: 96 * 1024 * 1024 };

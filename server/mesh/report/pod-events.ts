@@ -25,13 +25,15 @@ export class PodEvents {
     const nowMs = this.#clock.now();
     for (const [name, sentMs] of this.#sent)
       if (nowMs - sentMs > resendAfterMs) this.#sent.delete(name);
-    let budget = maxPerPass;
-    for (const [pod, notice] of notices) {
-      if (!shouldPost(pod, notice, nowMs)) continue;
-      // All servers compute the same name, so the API server keeps one event.
-      const name = `sigil-mesh-${hash('sha256', pod.uid + notice.message).slice(0, 24)}`;
-      if (this.#sent.has(name)) continue;
-      if (budget-- === 0) return;
+    const due = Iterator.from(notices)
+      .filter(([pod, notice]) => shouldPost(pod, notice, nowMs))
+      .map(([pod, notice]) => ({ pod, notice, name: nameOf(pod, notice) }))
+      .filter(({ name }) => !this.#sent.has(name));
+    // Namespaces take turns, so that one with many events does not delay the others.
+    const inTurns = [...Map.groupBy(due, ({ pod }) => pod.namespace).values()]
+      .flatMap((group) => group.slice(0, maxPerPass).map((event, turn) => ({ ...event, turn })))
+      .sort((a, b) => a.turn - b.turn);
+    for (const { pod, notice, name } of inTurns.slice(0, maxPerPass)) {
       await this.#client
         .post(
           `/api/v1/namespaces/${pod.namespace}/events`,
@@ -45,6 +47,11 @@ export class PodEvents {
       this.#sent.set(name, nowMs);
     }
   }
+}
+
+/** All servers compute the same name, so the API server keeps one event. */
+function nameOf({ uid }: Pod, { message }: Notice): string {
+  return `sigil-mesh-${hash('sha256', uid + message).slice(0, 24)}`;
 }
 
 function shouldPost(

@@ -4,6 +4,7 @@ import type { ClusterMesh } from '../cluster-mesh.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import { knownConnections } from '../observations/connections.ts';
 import { gapsOf, isReporting, type Gap } from '../observations/coverage.ts';
+import { callerNameOf, sharedName } from '../observations/fact.ts';
 import type { Connection } from './connection-log.ts';
 
 type End = Connection['from'];
@@ -27,17 +28,17 @@ export function seenBetween(
 
   const [isCaller, isCalled] = [isAmong(callers), isAmong([...called, ...exposed])];
   const mayBeUnattributed = callers.some((caller) => mayArriveUnattributed(caller, exposed));
-  const matching = (isFrom: typeof isCaller, isTo: typeof isCalled) => (one: Connection) => {
-    if (one.from.name === '') return isTo(one.to) && mayBeUnattributed && one.outcome !== 'mtls';
-    return isFrom(one.from) && (isTo(one.to) || mayReachLoadBalancer(one, exposed));
-  };
-  const byPod = matching(isCaller, isCalled);
-  const [callerWorkloads, calledWorkloads] = [callers, pods].map(
-    (group) => new Set(group.map(({ workload }) => workload)),
-  );
+  const matching =
+    (isFrom: (one: Connection) => boolean, isTo: typeof isCalled) => (one: Connection) => {
+      if (one.from.name === '') return isTo(one.to) && mayBeUnattributed && one.outcome !== 'mtls';
+      return isFrom(one) && (isTo(one.to) || mayReachLoadBalancer(one, exposed));
+    };
+  const byPod = matching(({ from }) => isCaller(from), isCalled);
+  const callerNames = new Set(callers.flatMap(({ workload }) => [workload, sharedName(workload)]));
+  const calledWorkloads = new Set(pods.map(({ workload }) => workload));
   const byWorkload = matching(
-    (end) => callerWorkloads?.has(end.workload) === true,
-    (end) => isCalled(end) || calledWorkloads?.has(end.workload) === true,
+    (one) => callerNames.has(one.from.workload) || callerNames.has(callerNameOf(one)),
+    (end) => isCalled(end) || calledWorkloads.has(end.workload),
   );
   // A stored connection names only the newest pods of two workloads, so stored plaintext may have come from any of their pods.
   const isLocal = nodes.every((node) => mesh.isServed(node));
