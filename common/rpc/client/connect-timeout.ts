@@ -9,6 +9,8 @@ import type { Clock } from '../../clock/clock.ts';
  * NAT keeps sending those to the address that it chose for the first, even if the server has moved.
  */
 export function limitConnectTime(port: number, clock: Clock): void {
+  // A name with many addresses starts many attempts at once.
+  if (watchedPorts.has(port)) return;
   const onSocket = (message: unknown) => {
     const { socket } = message as { readonly socket: Socket };
     socket.once('connectionAttempt', (address, called) => {
@@ -19,10 +21,15 @@ export function limitConnectTime(port: number, clock: Clock): void {
       socket.once('connect', cancel).once('close', cancel);
     });
   };
+  watchedPorts.add(port);
   subscribe(newSockets, onSocket);
-  setImmediate(() => unsubscribe(newSockets, onSocket));
+  setImmediate(() => {
+    unsubscribe(newSockets, onSocket);
+    watchedPorts.delete(port);
+  });
 }
 
+const watchedPorts = new Set<number>();
 const newSockets = 'net.client.socket';
 /** Long enough for the kernel's second SYN, which follows after 1 s, on a slow link. */
 const connectTimeoutMs = 2_500;

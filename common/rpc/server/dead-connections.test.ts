@@ -68,6 +68,18 @@ test('dialTls gives up a connection whose SYN gets no answer, and dials again', 
   await clock.advance(2_500);
 });
 
+test('dialTls starts one timer for each of the connections that it opens at once', async (context) => {
+  const { dial } = await serveTls(context, transport);
+  const [clock, port] = [new FakeClock(), await silentPort(context)];
+  const channels = [dial({ port, clock }), dial({ port, clock })];
+  const failed = channels.map((channel) => assert.rejects(channel.unary(ask, ping)));
+  await until(() => clock.pending >= 2);
+  assert.equal(clock.pending, 2);
+  for (const channel of channels) channel.close();
+  await clock.advance(2_500);
+  await Promise.all(failed);
+});
+
 test('dialTls calls onConnected after an outage only once a call succeeds', async (context) => {
   const { address, dial } = await serveTls(context, transport);
   const { promise, resolve } = Promise.withResolvers<Uint8Array>();
