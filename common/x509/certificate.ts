@@ -33,6 +33,7 @@ export interface Certificate {
   readonly tbsDer: Uint8Array;
   readonly signatureAlgorithm: string;
   readonly signature: Uint8Array;
+  readonly version: number;
   /** Decimal, as SPIRE stores it. */
   readonly serialNumber: string;
   readonly notBeforeMs: number;
@@ -70,6 +71,8 @@ const understood: ReadonlySet<string> = new Set([
   extensionOids.basicConstraints,
   extensionOids.nameConstraints,
   extensionOids.extKeyUsage,
+  // Revocation lists are not read, as in Go.
+  extensionOids.crlDistributionPoints,
   // No policy is required of a path, so these are accepted and not evaluated, as by OpenSSL's default.
   extensionOids.certificatePolicies,
   extensionOids.policyMappings,
@@ -146,7 +149,9 @@ function readBody(members: readonly DerNode[], signatureAlgorithm: string): Body
   if (publicKey === undefined) throw new MalformedDer('has no public key');
   sequenceOf(publicKey, 'public key');
   return {
-    serialNumber: unsignedOf(serial, 'serial number', 20).toString(),
+    version,
+    // RFC 5280 allows 20 bytes, but some CAs write more, and Go accepts that.
+    serialNumber: unsignedOf(serial, 'serial number', 64).toString(),
     ...readValidity(validity),
     ...readNames(issuer, subject),
     publicKeyDer: encodeDer(publicKey),

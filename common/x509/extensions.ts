@@ -27,6 +27,7 @@ export const extensionOids = {
   subjectAltName: '2.5.29.17',
   basicConstraints: '2.5.29.19',
   nameConstraints: '2.5.29.30',
+  crlDistributionPoints: '2.5.29.31',
   certificatePolicies: '2.5.29.32',
   policyMappings: '2.5.29.33',
   authorityKeyIdentifier: '2.5.29.35',
@@ -124,11 +125,12 @@ export function parseBasicConstraints(found: Extension | undefined): {
 } {
   if (found === undefined) return { isCa: false };
   const [first, second, ...rest] = sequenceOf(parse(found), 'basic constraints');
-  if (first === undefined) return { isCa: false };
+  // DER omits a false flag, also before a path length.
+  if (first === undefined || isTag(first, 'integer')) return { isCa: false };
   const isCa = booleanOf(first, 'CA flag');
   if (rest.length > 0) throw new MalformedDer('basic constraints are malformed');
   if (second === undefined) return { isCa };
-  return { isCa, pathLength: Number(unsignedOf(second, 'path length', 2)) };
+  return { isCa, pathLength: Number(unsignedOf(second, 'path length', 4)) };
 }
 
 export function basicConstraints(isCa: boolean, pathLength?: number): Extension {

@@ -3,7 +3,7 @@ import { SpiffeError } from '../errors/spiffe-error.ts';
 import { hasKeyUsage, unknownCriticalExtensions, type Certificate } from './certificate.ts';
 import { keyUsages } from './extensions.ts';
 import { checkNameConstraints } from './name-constraints.ts';
-import { isAcceptedAlgorithm } from './signature.ts';
+import { hasAcceptedAlgorithm } from './signature.ts';
 
 /**
  * Finds a path from a leaf to one of the roots (RFC 5280 §6.1) and returns that root. Intermediates
@@ -16,7 +16,7 @@ export function verifyPath(
   roots: readonly Certificate[],
   nowMs: number,
 ): Certificate {
-  checkOne(leaf, nowMs);
+  checkOne(leaf, nowMs, false);
   const search = searchFor({ intermediates, roots, nowMs });
   const [found] = paths([leaf], search);
   return rootOf(found) ?? reject(search);
@@ -24,8 +24,7 @@ export function verifyPath(
 
 /**
  * Returns every valid path from a leaf to a root, both included, for a non-SPIFFE PKI. The result
- * is never empty. A CA without a key usage extension may sign (RFC 5280 §4.2.1.3), and a leaf that
- * is itself a root forms a path. Throws as `verifyPath` does.
+ * is never empty. A leaf that is itself a root forms a path. Throws as `verifyPath` does.
  */
 export function verifiedPaths(
   leaf: Certificate,
@@ -33,9 +32,10 @@ export function verifiedPaths(
   roots: readonly Certificate[],
   nowMs: number,
 ): readonly (readonly Certificate[])[] {
-  checkOne(leaf, nowMs);
-  if (roots.some((root) => Buffer.compare(root.der, leaf.der) === 0)) return [[leaf]];
-  const search = searchFor({ intermediates, roots, nowMs, keyUsageOptional: true });
+  const isRoot = roots.some((root) => Buffer.compare(root.der, leaf.der) === 0);
+  checkOne(leaf, nowMs, isRoot);
+  if (isRoot) return [[leaf]];
+  const search = searchFor({ intermediates, roots, nowMs });
   const found = [...paths([leaf], search)];
   return found.length > 0 ? found : reject(search);
 }
@@ -44,7 +44,6 @@ interface Search {
   readonly intermediates: readonly Certificate[];
   readonly roots: readonly Certificate[];
   readonly nowMs: number;
-  readonly keyUsageOptional?: boolean;
   /** The remaining signature checks, which bounds the work that a chain can cause. */
   budget: number;
   /** Why the last candidate issuer with a valid signature was rejected. */
@@ -56,10 +55,7 @@ function searchFor(what: Omit<Search, 'budget' | 'rejection'>): Search {
 }
 
 function reject({ rejection }: Search): never {
-  throw (
-    rejection ??
-    new SpiffeError('UNKNOWN_AUTHORITY', 'x509: certificate signed by unknown authority')
-  );
+  throw rejection ?? new SpiffeError('UNKNOWN_AUTHORITY', unknownAuthority);
 }
 
 function rootOf(path: readonly Certificate[] | undefined): Certificate | undefined {
@@ -103,10 +99,12 @@ function accepts(issuer: Certificate, path: readonly Certificate[], search: Sear
   const child = path.at(-1);
   if (child === undefined || !signed(issuer, child, search)) return false;
   try {
-    checkOne(issuer, search.nowMs);
-    checkIssuer(issuer, path, search.keyUsageOptional === true);
+    const isRoot = search.roots.includes(issuer);
+    checkKeySize(issuer);
+    checkOne(issuer, search.nowMs, isRoot);
+    checkIssuer(issuer, path, isRoot);
     // Check names only on a complete path, so that an untrusted CA's constraints cause no work.
-    if (search.roots.includes(issuer)) checkNames([...path, issuer]);
+    if (isRoot) checkNames([...path, issuer]);
     return true;
   } catch (error) {
     if (!(error instanceof SpiffeError)) throw error;
@@ -123,8 +121,7 @@ function signed(issuer: Certificate, child: Certificate, search: Search): boolea
     );
   }
   try {
-    const key = publicKeyOf(issuer);
-    return key !== undefined && new X509Certificate(child.der).verify(key);
+    return new X509Certificate(child.der).verify(publicKeyOf(issuer));
   } catch (cause) {
     throw new SpiffeError('CERTIFICATE_INVALID', 'certificate cannot be read by OpenSSL', {
       cause,
@@ -132,10 +129,18 @@ function signed(issuer: Certificate, child: Certificate, search: Search): boolea
   }
 }
 
-function checkOne(certificate: Certificate, nowMs: number): void {
+function checkKeySize(issuer: Certificate): void {
+  const bits = publicKeyOf(issuer).asymmetricKeyDetails?.modulusLength ?? minRsaBits;
+  if (bits >= minRsaBits) return;
+  const rule = `${JSON.stringify(issuer.subject)} has an RSA key of ${bits} bits, and ${minRsaBits} are required`;
+  throw new SpiffeError('UNKNOWN_AUTHORITY', `${unknownAuthority}: ${rule}`);
+}
+
+function checkOne(certificate: Certificate, nowMs: number, isRoot: boolean): void {
   const [unknown] = unknownCriticalExtensions(certificate);
   if (unknown !== undefined) throw invalid(`x509: unhandled critical extension ${unknown}`);
-  if (!isAcceptedAlgorithm(certificate.signatureAlgorithm)) {
+  // A root's own signature is never verified, and old roots signed themselves with SHA-1.
+  if (!isRoot && !hasAcceptedAlgorithm(certificate.der, certificate.signatureAlgorithm)) {
     throw invalid(`signature algorithm ${certificate.signatureAlgorithm} is not accepted`);
   }
   checkValidity(certificate, nowMs);
@@ -153,17 +158,15 @@ function checkValidity(certificate: Certificate, nowMs: number): void {
 }
 
 /**
- * Checks the CA flag, keyCertSign (SPIFFE X509-SVID §4.3) and the path length (RFC 5280 §6.1.4).
+ * Checks the CA flag, keyCertSign and the path length (RFC 5280 §6.1.4). As in Go and OpenSSL, a CA needs no key usage
+ * extension, and a root may be of version 1, which has no extensions at all.
  */
-function checkIssuer(
-  issuer: Certificate,
-  path: readonly Certificate[],
-  keyUsageOptional: boolean,
-): void {
+function checkIssuer(issuer: Certificate, path: readonly Certificate[], isRoot: boolean): void {
   const name = JSON.stringify(issuer.subject);
-  if (!issuer.isCa) throw invalid(`signing certificate ${name} must have CA flag set to true`);
-  const exempt = keyUsageOptional && issuer.keyUsage === undefined;
-  if (!exempt && !hasKeyUsage(issuer, keyUsages.keyCertSign)) {
+  if (!issuer.isCa && !(isRoot && issuer.version < 3)) {
+    throw invalid(`signing certificate ${name} must have CA flag set to true`);
+  }
+  if (issuer.keyUsage !== undefined && !hasKeyUsage(issuer, keyUsages.keyCertSign)) {
     throw invalid(`signing certificate ${name} must have 'keyCertSign' set as key usage`);
   }
   const between = path.slice(1).filter((member) => !isSelfIssued(member)).length;
@@ -191,12 +194,10 @@ function sameKeyAndName(a: Certificate, b: Certificate): boolean {
   );
 }
 
-/** Returns an issuer's public key, or undefined if it is too weak. */
-function publicKeyOf(certificate: Certificate): KeyObject | undefined {
+function publicKeyOf(certificate: Certificate): KeyObject {
   const known = publicKeys.get(certificate);
   if (known !== undefined) return known;
   const key = new X509Certificate(certificate.der).publicKey;
-  if ((key.asymmetricKeyDetails?.modulusLength ?? minRsaBits) < minRsaBits) return undefined;
   publicKeys.set(certificate, key);
   return key;
 }
@@ -209,6 +210,7 @@ function invalid(message: string): SpiffeError {
   return new SpiffeError('CERTIFICATE_INVALID', message);
 }
 
+const unknownAuthority = 'x509: certificate signed by unknown authority';
 const publicKeys = new WeakMap<Certificate, KeyObject>();
 const maxSignatureChecks = 64;
 const minRsaBits = 2048;

@@ -2,6 +2,9 @@ import { sign as cryptoSign, verify as cryptoVerify, type KeyObject } from 'node
 import type { KeyPair, KeyType } from './keys.ts';
 import { keyTypeOf } from './keys.ts';
 import {
+  childrenOf,
+  isContext,
+  MalformedDer,
   oid,
   oidOf,
   parseDer,
@@ -58,9 +61,23 @@ export function algorithmOidOf(node: DerNode | undefined): string {
   return oidOf(sequenceOf(node, 'signature algorithm')[0], 'signature algorithm');
 }
 
-/** Returns true if a signature algorithm is accepted. MD5 and SHA-1 are not. */
-export function isAcceptedAlgorithm(algorithmOid: string): boolean {
+/** Returns true if a parsed certificate's signature algorithm is accepted. MD5 and SHA-1 are not. */
+export function hasAcceptedAlgorithm(certificateDer: Uint8Array, algorithmOid: string): boolean {
+  if (algorithmOid === rsaPss) return pssHashes.includes(findPssHash(certificateDer) ?? '');
   return algorithmOid === ed25519 || algorithms.some((row) => row.oid === algorithmOid);
+}
+
+/** Returns the hash in the parameters of RSASSA-PSS (RFC 4055 §3.1). Without one it is SHA-1. */
+function findPssHash(der: Uint8Array): string | undefined {
+  try {
+    const [, algorithm] = sequenceOf(parseDer(der, der.length), 'certificate');
+    const [, parameters] = sequenceOf(algorithm, 'signature algorithm');
+    const hash = sequenceOf(parameters, 'parameters').find((member) => isContext(member, 0));
+    return algorithmOidOf(childrenOf(hash, 'hash')[0]);
+  } catch (error) {
+    if (error instanceof MalformedDer) return undefined;
+    throw error;
+  }
 }
 
 /**
@@ -108,6 +125,9 @@ export function joseSignature(type: KeyType, signature: Uint8Array): Uint8Array 
 }
 
 const ed25519 = '1.3.101.112';
+const rsaPss = '1.2.840.113549.1.1.10';
+/** SHA-256, SHA-384 and SHA-512. */
+const pssHashes = [1, 2, 3].map((last) => `2.16.840.1.101.3.4.2.${last}`);
 
 const algorithms: readonly { oid: string; family: 'ec' | 'rsa'; hash: HashName }[] = [
   { oid: '1.2.840.10045.4.3.2', family: 'ec', hash: 'sha256' },

@@ -161,12 +161,6 @@ const badIssuers: readonly [string, Partial<TestCaOptions>, ErrorCode, RegExp][]
     'CERTIFICATE_INVALID',
     /must have 'keyCertSign'/,
   ],
-  [
-    'has no key usage extension',
-    { keyUsage: 'absent' },
-    'CERTIFICATE_INVALID',
-    /must have 'keyCertSign'/,
-  ],
   ['has expired', { ttlMs: -5_000 }, 'CERTIFICATE_EXPIRED', /expired/],
   [
     'has an unknown critical extension',
@@ -194,6 +188,12 @@ for (const [name, options, code, text] of badIssuers) {
     assert.throws(() => verify(chainDer), isError(code, text));
   });
 }
+
+test('verifyX509Svid accepts a root and an intermediate without a key usage extension', async () => {
+  const root = await createTestCa({ trustDomain, clock, keyUsage: 'absent' });
+  const middle = await subordinate(root, 'MIDDLE', { keyUsage: 'absent' });
+  assert.equal(verify((await middle.issue(id)).chainDer, [root.rootDer]).spiffeId, id);
+});
 
 test('verifyX509Svid rejects a chain signed by a leaf', async () => {
   const holder = await ca.issue(id);

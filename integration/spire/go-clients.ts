@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { ManagedProcess } from '../harness/managed-process.ts';
 import { projectRoot } from '../harness/project.ts';
 
-type GoClient = 'delegatedclient' | 'hcldump' | 'workloadclient';
+type GoClient = 'delegatedclient' | 'hcldump' | 'svidverify' | 'workloadclient';
 
 let folder: string | undefined;
 

@@ -4,7 +4,7 @@ import { messageOf, SpiffeError } from '../../../../common/errors/spiffe-error.t
 import { normalizeSaved } from '../../../../common/text/utf8-text.ts';
 import { parseCertificate, type Certificate } from '../../../../common/x509/certificate.ts';
 import type { KeyType } from '../../../../common/x509/keys.ts';
-import { verifyPath } from '../../../../common/x509/path.ts';
+import { verifiedPaths } from '../../../../common/x509/path.ts';
 import { certificatesFromPem } from '../../../../common/x509/pem.ts';
 import { signAsync, type HashName, type Signer } from '../../../../common/x509/signature.ts';
 
@@ -66,7 +66,7 @@ export function checkCaFiles(files: CaFiles, nowMs: number): FileCa {
   }
   try {
     const parsed = (ders: readonly Uint8Array[]) => ders.map(parseCertificate);
-    verifyPath(issuer, parsed(chainDer.slice(1)), parsed(rootsDer), nowMs);
+    verifiedPaths(issuer, parsed(chainDer.slice(1)), parsed(rootsDer), nowMs);
   } catch (cause) {
     const text =
       'unable to load upstream CA: certificate cannot be validated with the provided bundle or is not self-signed';

@@ -153,11 +153,6 @@ const bad: readonly (readonly [string, readonly [string, string, string?], RegEx
     /expected RSA of at least 2048 bits/,
   ],
   ['a chain without a bundle', [middlePem + rootPem, keyPem(middle)], /only self-signed CAs/],
-  [
-    'an intermediate alone',
-    [middlePem, keyPem(middle)],
-    /cannot be validated with the provided bundle/,
-  ],
   ['a bundle of another root', [middlePem, keyPem(middle), foreignPem], /cannot be validated/],
   ['an empty bundle', [middlePem, keyPem(middle), '\n'], /unable to load upstream CA bundle/],
 ];
