@@ -14,6 +14,10 @@ const binary = execFileSync('bash', [join(projectRoot, 'scripts/setup-vault.sh')
 
 export interface Vault {
   readonly address: string;
+  /** A listener without TLS on a Unix socket. */
+  readonly socketPath: string;
+  /** A listener that requires a client certificate, and whose own is for `vault.test`. */
+  readonly strictAddress: string;
   readonly rootToken: string;
   readonly caPath: string;
   readonly clientCertPath: string;
@@ -37,9 +41,18 @@ export async function startVault(workspace: Workspace): Promise<Vault> {
     tls_cert_file: put('vault.pem', own.certPem),
     tls_key_file: put('vault.key', own.keyPem),
   };
+  const named = await pki.issue(['vault.test']);
+  const strict = {
+    address: `127.0.0.1:${await freePort()}`,
+    tls_cert_file: put('named.pem', named.certPem),
+    tls_key_file: put('named.key', named.keyPem),
+    tls_require_and_verify_client_cert: true,
+    tls_client_ca_file: caPath,
+  };
+  const socketPath = workspace.path('vault.sock');
   const config = {
     storage: { inmem: {} },
-    listener: { tcp: listener },
+    listener: [{ tcp: listener }, { tcp: strict }, { unix: { address: socketPath } }],
     disable_mlock: true,
     disable_clustering: true,
   };
@@ -61,6 +74,8 @@ export async function startVault(workspace: Workspace): Promise<Vault> {
   await eventually('Vault is active', () => call('GET', 'sys/mounts'));
   return {
     address,
+    socketPath,
+    strictAddress: `https://${strict.address}`,
     rootToken: token,
     caPath,
     clientCertPath: put('client.pem', client.certPem),

@@ -70,8 +70,15 @@ type Login =
 /** Vault's address and the settings to connect and log in. */
 export interface VaultAccess {
   readonly address: URL;
+  /** The Unix socket of a `unix://` address, or empty. */
+  readonly socketPath: string;
   readonly namespace: string;
+  /** The first of these three that is not empty has Vault's CAs: a file, PEM text, or a folder of files. */
   readonly caCertPath: string;
+  readonly caPem: string;
+  readonly caFolder: string;
+  /** The name in Vault's certificate, if it is not the address's host. */
+  readonly serverName: string;
   readonly verifies: boolean;
   readonly clientCertPath: string;
   readonly clientKeyPath: string;
@@ -94,18 +101,23 @@ export function accessOf(plugin: string, config: VaultConfig, env: Environment):
 export function resolveAccess(config: VaultConfig, env: Environment): VaultAccess {
   const given = (name: string, fallback = '') => env[name] ?? fallback;
   const cert = config.cert_auth;
-  const clientCertPath = cert && given('VAULT_CLIENT_CERT', cert.client_cert_path);
-  const clientKeyPath = cert && given('VAULT_CLIENT_KEY', cert.client_key_path);
-  if (cert !== undefined && (!clientCertPath || !clientKeyPath)) {
+  const clientCertPath = given('VAULT_CLIENT_CERT', cert?.client_cert_path);
+  const clientKeyPath = given('VAULT_CLIENT_KEY', cert?.client_key_path);
+  const hasClientCert = clientCertPath !== '' && clientKeyPath !== '';
+  if (cert !== undefined && !hasClientCert) {
     throw new TypeError('cert_auth: both client_cert_path and client_key_path are required');
   }
+  const address = given('VAULT_AGENT_ADDR') || given('VAULT_ADDR', config.vault_addr);
   return {
-    address: addressOf(given('VAULT_ADDR', config.vault_addr) || 'https://127.0.0.1:8200'),
+    ...addressOf(address || 'https://127.0.0.1:8200'),
     namespace: given('VAULT_NAMESPACE', config.namespace),
     caCertPath: given('VAULT_CACERT', config.ca_cert_path),
+    caPem: given('VAULT_CACERT_BYTES'),
+    caFolder: given('VAULT_CAPATH'),
+    serverName: given('VAULT_TLS_SERVER_NAME'),
     verifies: !config.insecure_skip_verify,
-    clientCertPath: clientCertPath ?? '',
-    clientKeyPath: clientKeyPath ?? '',
+    clientCertPath: hasClientCert ? clientCertPath : '',
+    clientKeyPath: hasClientCert ? clientKeyPath : '',
     login: loginOf(config, given),
   };
 }
@@ -143,8 +155,12 @@ export function mountOf(mount: string, fallback: string): string {
   return mount.replace(/^\/+|\/+$/g, '') || fallback;
 }
 
-function addressOf(given: string): URL {
-  const url = URL.canParse(given) ? new URL(given) : undefined;
-  if (url?.protocol === 'https:' || url?.protocol === 'http:') return url;
-  throw new TypeError(`vault_addr ${JSON.stringify(given)} is not an http or https URL`);
+function addressOf(given: string): Pick<VaultAccess, 'address' | 'socketPath'> {
+  const socketPath = /^unix:\/\/(.+)/.exec(given)?.[1];
+  if (socketPath !== undefined) return { address: new URL('http://localhost'), socketPath };
+  const address = URL.parse(given);
+  if (address?.protocol === 'https:' || address?.protocol === 'http:') {
+    return { address, socketPath: '' };
+  }
+  throw new TypeError(`vault_addr ${JSON.stringify(given)} is not an http, https or unix URL`);
 }

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { Clock } from '../../common/clock/clock.ts';
-import { hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { hasCode, messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import { Secret } from '../../common/secret/secret.ts';
 import type { VaultAccess } from './access.ts';
@@ -21,7 +21,8 @@ interface Token {
 
 /**
  * Manages the Vault token: logs in on demand, renews after two thirds of the lease for as long as Vault allows, and
- * drops the token when it expires or is rejected.
+ * replaces the token when it expires or is rejected. A rejected token is kept until a login succeeds, because a policy
+ * may have refused only that request, and a single-use secret ID allows no second login.
  */
 export class VaultSession {
   readonly #options: SessionOptions;
@@ -31,7 +32,7 @@ export class VaultSession {
 
   constructor(options: SessionOptions) {
     this.#options = options;
-    options.signal.addEventListener('abort', () => this.drop(), { once: true });
+    options.signal.addEventListener('abort', () => this.#drop(), { once: true });
   }
 
   /** Calls Vault with the token. If a cached token is rejected, logs in again and retries once. */
@@ -47,14 +48,13 @@ export class VaultSession {
     } catch (error) {
       if (!hasCode(error, 'PERMISSION_DENIED') || known === undefined) throw error;
       // A concurrent call may have replaced the token already.
-      if (this.#token === known) this.drop();
-      const fresh = this.#valid() ?? (await this.#login(signal));
+      const replacement = this.#token === known ? undefined : this.#valid();
+      const fresh = replacement ?? (await this.#login(signal).catch(failedAfter(error)));
       return callVault(this.#options.access, { ...request, token: fresh.secret.reveal() }, signal);
     }
   }
 
-  /** Forgets the token. */
-  drop(): void {
+  #drop(): void {
     this.#stopRenewal();
     this.#token = undefined;
   }
@@ -66,7 +66,6 @@ export class VaultSession {
 
   /** Concurrent calls share one login. */
   #login(signal: AbortSignal): Promise<Token> {
-    this.drop();
     return (this.#loggingIn ??= this.#authenticate(signal)
       .then((lease) => this.#keep(lease))
       .finally(() => (this.#loggingIn = undefined)));
@@ -81,7 +80,8 @@ export class VaultSession {
     switch (login.kind) {
       case 'token': {
         const { token } = login;
-        const answer = await call({ method: 'GET', path: 'auth/token/lookup-self', token }, signal);
+        const request = { method: 'GET', path: 'auth/token/lookup-self', token } as const;
+        const answer = await call(request, signal).catch(explainRejectedToken);
         const { ttl, renewable } = answer.data ?? {};
         return leaseOf({ client_token: token, lease_duration: ttl, renewable });
       }
@@ -98,6 +98,7 @@ export class VaultSession {
 
   #keep({ token, leaseMs, renewable }: Lease): Token {
     const { clock } = this.#options;
+    this.#stopRenewal();
     const expiresAtMs = leaseMs === 0 ? Infinity : clock.now() + leaseMs;
     this.#token = { secret: new Secret(token), expiresAtMs };
     if (leaseMs > 0 && renewable) this.#renewAfter(Math.max((leaseMs * 2) / 3, minRenewalMs));
@@ -125,11 +126,27 @@ export class VaultSession {
     const request = { method: 'POST', path: 'auth/token/renew-self', token, body: {} } as const;
     const { auth } = await callVault(this.#options.access, request, this.#options.signal);
     const lease = leaseOf({ client_token: token, ...auth });
+    // A login may have replaced the token meanwhile.
+    if (this.#token?.secret.reveal() !== token) return;
     this.#options.log.debug('Renewed the token for Vault', { ttl: lease.leaseMs / 1000 });
     // On renewal, a lease of 0 means that the token has expired, not that it never expires.
-    if (lease.leaseMs === 0) this.drop();
+    if (lease.leaseMs === 0) this.#drop();
     else this.#keep(lease);
   }
+}
+
+function failedAfter(refusal: unknown): (cause: unknown) => never {
+  return (cause) => {
+    const text = `${messageOf(refusal)}; a new login failed too: ${messageOf(cause)}`;
+    throw new SpiffeError('PERMISSION_DENIED', text, { cause });
+  };
+}
+
+function explainRejectedToken(cause: unknown): never {
+  if (!hasCode(cause, 'PERMISSION_DENIED')) throw cause;
+  const advice =
+    'the token of token_auth is wrong, was revoked, or has reached its maximum TTL; restart the server with a periodic token, or use another login';
+  throw new SpiffeError('PERMISSION_DENIED', `${messageOf(cause)}: ${advice}`, { cause });
 }
 
 interface Lease {

@@ -1,8 +1,15 @@
-import { readFile } from 'node:fs/promises';
+import { readdir, readFile, stat } from 'node:fs/promises';
 import { request as httpRequest, type IncomingMessage, type RequestOptions } from 'node:http';
 import { Agent, request as httpsRequest } from 'node:https';
+import { isIP } from 'node:net';
+import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { connect, type ConnectionOptions } from 'node:tls';
+import {
+  checkServerIdentity,
+  connect,
+  type ConnectionOptions,
+  type PeerCertificate,
+} from 'node:tls';
 import { systemClock } from '../../common/clock/clock.ts';
 import { hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { follow } from '../../common/http/follow.ts';
@@ -35,7 +42,10 @@ export interface VaultAnswer {
   } | null;
 }
 
-/** Sends one request. Throws PERMISSION_DENIED for a 403, UNAVAILABLE for all other failures. */
+/**
+ * Sends a request, and repeats it for two seconds while a standby is behind or a gateway has no server. Throws
+ * PERMISSION_DENIED for a 403, UNAVAILABLE for all other failures.
+ */
 export async function callVault(
   access: VaultAccess,
   { method, path, token, body, isOptional = false, pool }: VaultRequest,
@@ -62,7 +72,9 @@ export async function callVault(
   const send = async (target: URL) => {
     const isPooled = pool !== undefined && target.protocol === 'https:';
     const tls = isPooled ? { agent: pool } : await tlsOf(access, target, limited);
-    const response = await sendRequest(target, { ...options, ...tls }, payload);
+    const { address, socketPath } = access;
+    const unix = socketPath !== '' && target.origin === address.origin && { socketPath };
+    const response = await sendRequest(target, { ...options, ...tls, ...unix }, payload);
     return {
       status: response.statusCode ?? 0,
       header: (name: string) => response.headers[name]?.toString(),
@@ -71,7 +83,13 @@ export async function callVault(
   };
   try {
     // A standby server redirects to the active one.
-    const response = await follow(url, send, { clock: systemClock, signal: limited });
+    const exchange = () => follow(url, send, { clock: systemClock, signal: limited });
+    let response = await exchange();
+    for (const pauseMs of retryPausesMs) {
+      if (!retriedStatuses.includes(response.status)) break;
+      await systemClock.sleep(pauseMs, limited);
+      response = await exchange();
+    }
     return readAnswer(response.status, response.body, isOptional);
   } catch (cause) {
     const code = hasCode(cause, 'PERMISSION_DENIED') ? 'PERMISSION_DENIED' : 'UNAVAILABLE';
@@ -105,16 +123,33 @@ export class VaultPool extends Agent {
 /** Reads the TLS files for each connection, so that renewed files take effect at once. */
 async function tlsOf(access: VaultAccess, url: URL, signal: AbortSignal) {
   if (url.protocol !== 'https:') return {};
-  const { caCertPath, clientCertPath, clientKeyPath } = access;
+  const { clientCertPath, clientKeyPath, serverName } = access;
   return {
     agent: false,
     minVersion: 'TLSv1.2' as const,
     rejectUnauthorized: access.verifies,
-    ca: caCertPath === '' ? [...systemRoots()] : normalizeSaved(await readFile(caCertPath)),
+    ca: await rootsOf(access),
+    ...(serverName !== '' && {
+      servername: isIP(serverName) === 0 ? serverName : '',
+      checkServerIdentity: (_: string, shown: PeerCertificate) =>
+        checkServerIdentity(serverName, shown),
+    }),
     ...(clientCertPath !== '' && { cert: normalizeSaved(await readFile(clientCertPath)) }),
     ...(clientKeyPath !== '' && { key: normalizeSaved(await readFile(clientKeyPath)) }),
     socket: await connectWithProxyFallback(url, systemClock, signal),
   };
+}
+
+async function rootsOf({ caCertPath, caPem, caFolder }: VaultAccess): Promise<(string | Buffer)[]> {
+  if (caCertPath !== '') return [normalizeSaved(await readFile(caCertPath))];
+  if (caPem !== '') return [caPem];
+  if (caFolder === '') return [...systemRoots()];
+  const roots = [];
+  for (const name of await readdir(caFolder, { recursive: true })) {
+    const path = join(caFolder, name);
+    if ((await stat(path)).isFile()) roots.push(normalizeSaved(await readFile(path)));
+  }
+  return roots;
 }
 
 function sendRequest(
@@ -153,5 +188,7 @@ function parse(body: string): VaultAnswer | undefined {
 }
 
 const callTimeoutMs = 15_000;
+const retriedStatuses = [412, 502, 504];
+const retryPausesMs = [100, 500, 1_500];
 const idleMs = 30_000;
 const maxResponseBytes = 1024 * 1024;

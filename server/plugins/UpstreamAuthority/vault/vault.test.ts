@@ -213,6 +213,19 @@ test('VaultSession replaces a rejected token once, and throws if the new one is 
   });
 });
 
+test('the vault authority repeats a request that a standby answers with 412', async (t) => {
+  let refusals = 1;
+  const { paths, create } = await setUp(t, {
+    ...forever,
+    [sign]: () =>
+      refusals-- > 0
+        ? [412, { errors: ['required index state not present'] }]
+        : [200, { data: signed }],
+  });
+  await (await create({ token_auth: { token: 'x' } })).mintX509Ca(mint, never);
+  assert.deepEqual(paths(), [lookup, sign, sign]);
+});
+
 const badAnswers: readonly (readonly [string, Answer, RegExp])[] = [
   ['a Vault error', [503, { errors: ['Vault is sealed'] }], /status 503: Vault is sealed/],
   ['invalid JSON', [200, '<html>'], /status 200/],
@@ -253,7 +266,7 @@ const badSettings: readonly (readonly [string, object, RegExp])[] = [
   [
     'an invalid address',
     { vault_addr: 'vault:8200', token_auth: { token: 'x' } },
-    /vault_addr "vault:8200" is not an http or https URL/,
+    /vault_addr "vault:8200" is not an http, https or unix URL/,
   ],
 ];
 for (const [what, settings, rule] of badSettings) {
