@@ -30,4 +30,10 @@ export interface KeyManager {
   getKey(id: string): ManagedKey | undefined;
   /** Returns all keys in no particular order. */
   getKeys(): readonly ManagedKey[];
+  /** Present for a key service, in which all servers with one key identifier have the same keys. */
+  readonly shared?: {
+    readonly identifier: string;
+    /** Reads the keys from the service again. */
+    reload(): Promise<void>;
+  };
 }

@@ -5,6 +5,7 @@ import { decode } from '../../common/config/decode.ts';
 import type { PluginBlock } from '../../common/config/plugins.ts';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
+import { databaseTypeSchema } from '../datastore/database-type.ts';
 import { databasePathOf, followTakeover } from '../datastore/sqlite/database-path.ts';
 
 /** The locations of the server's data, from its configuration. */
@@ -58,6 +59,12 @@ function missingKeysWarning(keyManager: PluginBlock | undefined): string {
   return `${keys}${identifier}. A restored server makes a new authority if rotations have replaced these keys since`;
 }
 
+/** Whether the datastore ends with the process. */
+export function isInMemory(plugins: readonly PluginBlock[]): boolean {
+  const { database_type: type, connection_string: text = '' } = settingsOf(plugins, 'DataStore');
+  return type === 'sqlite3' && databasePathOf(text) === undefined;
+}
+
 /** Returns the storage settings of the enabled plugin of this type. */
 export function settingsOf(plugins: readonly PluginBlock[], type: string) {
   const block = plugins.find((plugin) => plugin.type === type && plugin.enabled);
@@ -69,8 +76,11 @@ export function settingsOf(plugins: readonly PluginBlock[], type: string) {
  */
 const settingsSchema = z
   .object({
-    database_type: z.string().optional(),
+    database_type: databaseTypeSchema.optional(),
     connection_string: z.string().optional(),
+    root_ca_path: z.string().optional(),
+    client_cert_path: z.string().optional(),
+    client_key_path: z.string().optional(),
     keys_path: z.string().optional(),
     key_identifier_file: z.string().optional(),
   })

@@ -29,6 +29,8 @@ export interface KindRules<T extends Authority> {
   place(authority: NewAuthority<T>, place: SlotAssignment): T;
   /** Returns whether peers with this bundle trust the authority. */
   trustOf(bundle: Bundle, authority: T): Trust;
+  /** Explains the trust `unknown`, for the log. */
+  whyUnknown(bundle: Bundle, authority: T): string;
   /** Returns the bundle's items of this kind. */
   items(bundle: Bundle): readonly BundleItem[];
   /** `taint` marks one item of the bundle as tainted; `remove` drops it. */

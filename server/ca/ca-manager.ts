@@ -23,6 +23,7 @@ import { jwtKind, withKeys, type PublishUpstream } from './jwt-kind.ts';
 import { spireProfile, type CertificateProfile } from './profile.ts';
 import { Rotation, type RotationHost } from './rotation.ts';
 import { bundleGraceMs } from './schedule.ts';
+import { inTurn, type TurnLease } from './turns.ts';
 import type { UpstreamAuthority } from './upstream-authority.ts';
 import { RootAges, mergeUpstreamKeys, withAges } from './upstream-bundle.ts';
 import { UpstreamClient } from './upstream-client.ts';
@@ -48,6 +49,10 @@ export interface CaManagerOptions {
   readonly upstream?: UpstreamAuthority;
   /** Modify credentials before signing. Each one gets the output of the previous one. */
   readonly composers?: readonly CredentialComposer[];
+  /** Whether the store is in memory. */
+  readonly isEphemeral?: boolean;
+  /** Lets servers that share their keys and their database take turns at changing the authorities. */
+  readonly lease?: TurnLease | undefined;
 }
 
 /** The CA manager's storage. Implemented by the datastore. */
@@ -77,6 +82,8 @@ export class CaManager {
   #queue: Promise<unknown> = Promise.resolve();
   #failure: unknown;
   #pruneAtMs = 0;
+  #isRestored = false;
+  #signedAtMs = -Infinity;
 
   constructor(options: CaManagerOptions) {
     const { trustDomain, caTtlMs, caKeyType } = options;
@@ -110,11 +117,7 @@ export class CaManager {
    */
   async start(signal: AbortSignal = new AbortController().signal): Promise<void> {
     this.#upstream?.endWith(signal);
-    await this.#journal.load(this.#ownAuthorityIds());
-    await this.#enqueue(async () => {
-      await this.x509.restore();
-      if (this.#hasJwt) await this.jwt.restore();
-    });
+    await this.#enqueue(() => this.#restore());
     while (!(await this.#tryToStart())) {
       await this.#options.clock.sleep(this.#backoff.next(), signal);
     }
@@ -240,6 +243,24 @@ export class CaManager {
     return this.#enqueue(() => this.#journal.touch(this.#options.clock.now()));
   }
 
+  /**
+   * Signs a test message with the key of each kind, unless that succeeded within `maxAgeMs`. Throws UNAVAILABLE if the
+   * server cannot sign.
+   */
+  async checkKeys(maxAgeMs = 0): Promise<void> {
+    const { clock } = this.#options;
+    const ca = this.x509.earlySigner();
+    if (ca === undefined || ca.notAfterMs <= clock.now()) {
+      throw new SpiffeError('UNAVAILABLE', 'the server has no valid X.509 authority');
+    }
+    if (clock.monotonic() - this.#signedAtMs < maxAgeMs) return;
+    this.#signedAtMs = -Infinity;
+    const message = Buffer.from('sigil-server health check');
+    await ca.key.sign(message);
+    await this.jwt.earlySigner()?.key.sign(message);
+    this.#signedAtMs = clock.monotonic();
+  }
+
   /** Why the last rotation failed; undefined as soon as one succeeded. For the health check. */
   get failure(): unknown {
     return this.#failure;
@@ -247,6 +268,22 @@ export class CaManager {
 
   get #hasJwt(): boolean {
     return this.#options.jwtSvids !== false;
+  }
+
+  async #restore(): Promise<void> {
+    if (this.#isRestored) return;
+    await this.#journal.load(this.#ownAuthorityIds());
+    await this.x509.restore();
+    if (this.#hasJwt) await this.jwt.restore();
+    this.#isRestored = true;
+  }
+
+  /** Adopts what another server with the same keys did in its turn. */
+  async #follow(): Promise<void> {
+    if (await this.#journal.isOutdated()) this.#isRestored = false;
+    // After a failure, the other server may have created a key that it never recorded.
+    if (!this.#isRestored || this.#failure !== undefined) await this.#options.keys.shared?.reload();
+    await this.#restore();
   }
 
   /**
@@ -367,7 +404,7 @@ export class CaManager {
   }
 
   #host(): RotationHost {
-    const { trustDomain, keys, clock, log } = this.#options;
+    const { trustDomain, keys, clock, log, isEphemeral = false } = this.#options;
     const delay = this.#options.publishDelayMs ?? defaultPublishDelayMs;
     return {
       trustDomain,
@@ -377,6 +414,7 @@ export class CaManager {
       clock,
       log,
       publishDelayMs: delay,
+      isEphemeral,
     };
   }
 
@@ -385,7 +423,9 @@ export class CaManager {
    * overlap.
    */
   #enqueue<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#queue.then(work);
+    const { clock, lease } = this.#options;
+    const followed = () => this.#follow().then(work);
+    const result = this.#queue.then(lease ? () => inTurn(lease, clock, followed) : work);
     this.#queue = result.catch(() => undefined);
     return result;
   }

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { parseCertificate } from '../../common/x509/certificate.ts';
 import { subjectKeyIdOf } from '../../common/x509/key-identifier.ts';
@@ -53,6 +54,12 @@ export class Journal {
       this.#entries = decode(row.data);
       return;
     }
+  }
+
+  /** Whether another server with the same keys may have written the journal since this one did. */
+  async isOutdated(): Promise<boolean> {
+    const row = await this.#rows.findByActiveAuthority(activeIdOf(this.#entries.x509));
+    return row === undefined || !isDeepStrictEqual(decode(row.data), decode(encode(this.#entries)));
   }
 
   entries(kind: AuthorityKind): readonly JournalEntry[] {

@@ -49,6 +49,7 @@ export function jwtKind(
       if (item === undefined) return 'unknown';
       return item.tainted ? 'tainted' : 'trusted';
     },
+    whyUnknown: () => 'it is not in the bundle',
     items: (bundle) =>
       bundle.jwtAuthorities.map(({ keyId, expiresAtMs, tainted }) => ({
         authorityId: keyId,

@@ -1,23 +1,19 @@
 import type { Clock } from '../../common/clock/clock.ts';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
-import type { KeyManager, ManagedKey } from '../../common/keymanager/key-manager.ts';
-import type { Logger } from '../../common/log/logger.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import type { Authority, AuthorityStatus, Slot } from './authority.ts';
 import type { Created, KindRules } from './authority-kind.ts';
 import type { BundleRows } from './bundle-store.ts';
-import type { Journal, JournalEntry } from './journal.ts';
+import type { JournalEntry } from './journal.ts';
 import { activateAtMs, prepareAtMs, publishDelayMs } from './schedule.ts';
+import { SlotKeys, type SlotKeysHost } from './slot-keys.ts';
 
 /** The dependencies of a rotation of either kind. */
-export interface RotationHost {
+export interface RotationHost extends SlotKeysHost {
   readonly trustDomain: TrustDomain;
-  readonly keys: KeyManager;
   readonly bundles: BundleRows;
-  readonly journal: Journal;
   readonly clock: Clock;
-  readonly log: Logger;
   /** How long an authority must have been in the bundle before it signs. */
   readonly publishDelayMs: number;
 }
@@ -29,7 +25,7 @@ export interface RotationHost {
 export class Rotation<T extends Authority> {
   readonly #rules: KindRules<T>;
   readonly #host: RotationHost;
-  readonly #keyIds: Partial<Record<Slot, string>> = {};
+  readonly #keys: SlotKeys<T>;
   #current: T | undefined;
   #next: T | undefined;
   #replaceAgainMs = 0;
@@ -37,6 +33,7 @@ export class Rotation<T extends Authority> {
   constructor(rules: KindRules<T>, host: RotationHost) {
     this.#rules = rules;
     this.#host = host;
+    this.#keys = new SlotKeys(rules, host);
   }
 
   get current(): T | undefined {
@@ -81,7 +78,14 @@ export class Rotation<T extends Authority> {
         this.#logFields(active),
       );
     }
-    const usable = entries.flatMap((entry) => this.#restoreOne(entry, bundle, now) ?? []);
+    const usable = entries.flatMap((entry) => {
+      if (entry.notAfterMs <= now) return [];
+      const restored = this.#restoreOne(entry, bundle);
+      if (typeof restored !== 'string') return restored;
+      const isNewest = entries.find(({ slot }) => slot === entry.slot) === entry;
+      if (entry.status !== 'old' && isNewest) this.#logDrop(entry, restored);
+      return [];
+    });
     const current = usable.find((authority) => authority.status === 'active');
     this.#current = current;
     this.#next = usable.find((authority) => authority.slot !== current?.slot);
@@ -110,15 +114,17 @@ export class Rotation<T extends Authority> {
 
   /** Creates and publishes the next authority, replacing a prepared or old one. */
   async prepare(): Promise<T> {
-    const { clock, keys, journal, log } = this.#host;
+    const { clock, journal, log } = this.#host;
     // The old key is about to be overwritten, so the active authority must start signing now.
     if (this.#next?.status === 'old') await this.signNow();
-    const slot: Slot = this.#current?.slot === 'A' ? 'B' : 'A';
-    // Remembered, so that a retry replaces the key of a failed attempt, which is in no journal.
-    const keyId = (this.#keyIds[slot] ??= this.#chooseKeyId(slot));
+    // The last active authority keeps its key even if it has expired, because the clock may be wrong.
+    const active =
+      this.#current ??
+      journal.entries(this.#rules.kind).findLast(({ status }) => status === 'active');
+    const slot: Slot = active?.slot === 'A' ? 'B' : 'A';
     // A prepared authority loses its key now. A key service may replace the key even if the call fails.
     this.dropPrepared();
-    const key = await keys.generateKey(keyId, this.#rules.keyType);
+    const key = await this.#keys.create(slot);
     const created = await this.#rules.create(key, clock.now());
     const signsFromMs = await this.#publish(created);
     const place = { slot, key, signsFromMs, status: 'prepared' as const };
@@ -157,7 +163,7 @@ export class Rotation<T extends Authority> {
     if (trust === 'trusted' || now < this.#replaceAgainMs) return;
     this.#host.log.warn('Replacing the active authority', {
       ...this.#logFields(current),
-      reason: trust === 'tainted' ? 'it is tainted' : 'it does not chain to the bundle',
+      reason: trust === 'tainted' ? 'it is tainted' : this.#rules.whyUnknown(bundle, current),
     });
     // Rate-limited, because an upstream may keep signing with the same root.
     this.#replaceAgainMs = now + replaceAgainMs;
@@ -227,6 +233,10 @@ export class Rotation<T extends Authority> {
     const trust = this.#rules.trustOf(bundle, next);
     if (trust === 'trusted') return;
     if (next.status !== 'old') {
+      this.#logDrop(
+        next,
+        trust === 'tainted' ? 'it is tainted' : this.#rules.whyUnknown(bundle, next),
+      );
       this.#next = undefined;
       return;
     }
@@ -248,7 +258,10 @@ export class Rotation<T extends Authority> {
 
   /** Replaces authorities that were created while the clock was ahead. */
   async #replaceFutureDated(): Promise<void> {
-    if (this.#isFutureDated(this.#next)) this.dropPrepared();
+    if (this.#next?.status === 'prepared' && this.#isFutureDated(this.#next)) {
+      this.#logDrop(this.#next, 'it is dated in the future');
+      this.#next = undefined;
+    }
     const current = this.#current;
     if (current === undefined || !this.#isFutureDated(current)) return;
     const fields = this.#logFields(current);
@@ -300,39 +313,18 @@ export class Rotation<T extends Authority> {
     return Math.max(now, (created.knownSinceMs ?? clock.now()) + delay);
   }
 
-  /**
-   * Returns the ID of the slot's key if the journal records that key, else the first unused ID. Any other key may
-   * be the only copy of a CA that SPIRE or another database still needs.
-   */
-  #chooseKeyId(slot: Slot): string {
-    const { journal, keys, log } = this.#host;
-    const entries = journal.entries(this.#rules.kind).filter((entry) => entry.slot === slot);
-    const own = entries.flatMap((entry) => this.#findKey(entry) ?? []).at(-1);
-    if (own !== undefined) return own.id;
-    const defaultId = this.#rules.keyId(slot);
-    let id = defaultId;
-    for (let suffix = 2; keys.getKey(id) !== undefined; suffix++) {
-      log.warn('Keeping a key that this database has no record of; the new key gets another ID', {
-        key_id: id,
-      });
-      id = `${defaultId}-${suffix}`;
-    }
-    return id;
-  }
-
-  #findKey(entry: JournalEntry): ManagedKey | undefined {
-    return this.#host.keys.getKeys().find((key) => this.#rules.restore(entry, key) !== undefined);
-  }
-
-  #restoreOne(entry: JournalEntry, bundle: Bundle | undefined, now: number): T | undefined {
-    const key = this.#findKey(entry);
-    if (key === undefined || bundle === undefined || entry.notAfterMs <= now) return undefined;
-    const restored = this.#rules.restore(entry, key);
-    if (restored === undefined) return undefined;
+  /** Returns the authority, or why it cannot be used. */
+  #restoreOne(entry: JournalEntry, bundle: Bundle | undefined): T | string {
+    const key = this.#keys.find(entry);
+    const restored = key && this.#rules.restore(entry, key);
+    if (key === undefined || restored === undefined) return 'its key is not in the key manager';
     const { slot, status, signsFromMs } = entry;
     const authority = this.#rules.place(restored, { slot, status, signsFromMs, key });
-    const trust = this.#rules.trustOf(bundle, authority);
-    if (trust === 'unknown') return undefined;
+    const trust = bundle && this.#rules.trustOf(bundle, authority);
+    if (bundle === undefined || trust === 'unknown') {
+      if (status !== 'old') this.#keys.keep(key);
+      return bundle ? this.#rules.whyUnknown(bundle, authority) : 'the database has no bundle';
+    }
     // An active authority under a tainted root is replaced by the first review.
     const isDone = trust === 'tainted' && (status === 'old' || this.#hasItem(bundle, authority));
     return isDone ? neverSigning(authority) : authority;
@@ -374,6 +366,10 @@ export class Rotation<T extends Authority> {
     const { slot, authorityId, status, issuedAtMs, notAfterMs, signsFromMs } = authority;
     const chainDer = this.#rules.chainOf(authority);
     return { slot, authorityId, status, issuedAtMs, notAfterMs, signsFromMs, chainDer };
+  }
+
+  #logDrop(authority: T | JournalEntry, reason: string): void {
+    this.#host.log.warn('Dropping an authority', { ...this.#logFields(authority), reason });
   }
 
   #logFields(authority: T | JournalEntry) {

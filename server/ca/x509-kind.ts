@@ -63,6 +63,12 @@ export function x509Kind(keyType: KeyType, source: CaSource): KindRules<X509CaAu
     },
     place: (authority, place) => ({ ...authority, ...place }),
     trustOf: trustOfCa,
+    whyUnknown({ x509Authorities }, { chainDer }) {
+      if (chainDer.length === 0) return 'it is not in the bundle';
+      const roots = x509Authorities.map(({ der }) => parseCertificate(der));
+      const error = findChainError(chainDer.map(parseCertificate), roots);
+      return `it does not chain to the bundle: ${error}`;
+    },
     items: (bundle) =>
       bundle.x509Authorities.map(({ der, tainted }) => {
         const { notAfterMs } = parseCertificate(der);
@@ -100,7 +106,9 @@ export function trustOfChain(
 ): Trust {
   const chain = chainDer.map(parseCertificate);
   return trustBy(
-    bundle.x509Authorities.filter(({ der }) => chainsTo(chain, parseCertificate(der))),
+    bundle.x509Authorities.filter(
+      ({ der }) => findChainError(chain, [parseCertificate(der)]) === undefined,
+    ),
   );
 }
 
@@ -116,17 +124,19 @@ export function issuerIdsOf({ chainDer }: Pick<X509CaAuthority, 'chainDer'>): re
 }
 
 /**
- * Returns whether the chain leads to `root`. Expiry is ignored, because it does not change which
- * root that is.
+ * Returns why the chain leads to none of the roots, or undefined if it leads to one. Expiry is ignored, because it
+ * does not change which root that is.
  */
-function chainsTo([ca, ...intermediates]: readonly Certificate[], root: Certificate): boolean {
-  if (ca === undefined) return false;
-  const last = [ca, ...intermediates].map(({ notBeforeMs }) => notBeforeMs);
+function findChainError(chain: readonly Certificate[], roots: readonly Certificate[]) {
+  const [ca, ...intermediates] = chain;
+  if (ca === undefined) return 'the chain is empty';
+  const issuers = roots.filter((root) => chain.some(({ issuer }) => issuer === root.subject));
+  const starts = [...chain, ...issuers].map(({ notBeforeMs }) => notBeforeMs);
   try {
-    verifyPath(ca, intermediates, [root], Math.max(...last, root.notBeforeMs));
-    return true;
+    verifyPath(ca, intermediates, issuers, Math.max(...starts));
+    return undefined;
   } catch (error) {
-    if (error instanceof SpiffeError) return false;
+    if (error instanceof SpiffeError) return error.message;
     throw error;
   }
 }

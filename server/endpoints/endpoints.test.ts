@@ -131,7 +131,7 @@ test('rpcMetrics creates the instruments of a method once', async () => {
 test('serverChecks reports not ready with the reason, but live, during an outage', async () => {
   const checks = serverChecks({
     hasBundle: () => false,
-    checkSigner: () => undefined,
+    checkSigner: () => Promise.resolve(),
     rotationFailure: () => new Error('disk full'),
     datastoreFailure: () => undefined,
     pingDatastore: () => Promise.reject(new Error('locked')),
@@ -154,7 +154,7 @@ test('serverChecks reports not ready with the reason, but live, during an outage
 test('serverChecks reports a known outage without pinging the database', async () => {
   const checks = serverChecks({
     hasBundle: () => true,
-    checkSigner: () => undefined,
+    checkSigner: () => Promise.resolve(),
     rotationFailure: () => undefined,
     datastoreFailure: () => 'database is not reachable',
     pingDatastore: () => Promise.reject(new Error('was asked')),
@@ -188,7 +188,7 @@ test('serverChecks reports not ready after 3 s when the database hangs', async (
   const clock = new FakeClock();
   const checks = serverChecks({
     hasBundle: () => true,
-    checkSigner: () => undefined,
+    checkSigner: () => Promise.resolve(),
     rotationFailure: () => undefined,
     datastoreFailure: () => undefined,
     pingDatastore: () => new Promise(() => undefined),

@@ -6,7 +6,7 @@ interface ServerHealth {
   /** Whether the server has its own bundle. */
   readonly hasBundle: () => boolean;
   /** Throws while nothing can be signed. */
-  readonly checkSigner: () => void;
+  readonly checkSigner: () => Promise<void>;
   /** Why the last rotation of the CA failed. */
   readonly rotationFailure: () => unknown;
   /** Why the last poll of the datastore failed. */
@@ -16,8 +16,8 @@ interface ServerHealth {
 }
 
 /**
- * Returns the health checks, under SPIRE's names. Unlike in SPIRE, a database outage or a failed
- * rotation makes the server not ready but leaves it live, because a restart would fix neither.
+ * Returns the health checks, under SPIRE's names. Unlike in SPIRE, a database outage, a failed
+ * rotation or a failed signature makes the server not ready but leaves it live, because a restart would fix none of them.
  */
 export function serverChecks(
   health: ServerHealth,
@@ -26,7 +26,7 @@ export function serverChecks(
     server: check(() => {
       if (!health.hasBundle()) throw new Error('bundle not found');
     }),
-    'server.ca': check(health.checkSigner),
+    'server.ca': check(() => inTime(health.checkSigner(), 'the key manager', health.clock)),
     'server.ca.rotator': check(() => {
       const failure = health.rotationFailure();
       if (failure !== undefined) throw new Error(messageOf(failure));
@@ -35,22 +35,22 @@ export function serverChecks(
   };
 }
 
-/** Pings with a timeout, so that a hung database does not get the server declared dead. */
-async function checkDatastore({
-  datastoreFailure,
-  pingDatastore,
-  clock,
-}: ServerHealth): Promise<void> {
-  const failure = datastoreFailure();
+async function checkDatastore(health: ServerHealth): Promise<void> {
+  const failure = health.datastoreFailure();
   if (failure !== undefined) throw new Error(failure);
+  await inTime(health.pingDatastore(), 'database', health.clock);
+}
+
+/** Limits the wait, so that a service that hangs does not get the server declared dead. */
+async function inTime(answer: Promise<unknown>, service: string, clock: Clock): Promise<void> {
   const answered = new AbortController();
   const timeout = clock.sleep(pingTimeoutMs, answered.signal).then(() => {
-    throw new Error('database does not answer');
+    throw new Error(`${service} does not answer`);
   });
   // The loser of the race is ignored.
   timeout.catch(() => undefined);
   try {
-    await Promise.race([pingDatastore(), timeout]);
+    await Promise.race([answer, timeout]);
   } finally {
     answered.abort();
   }

@@ -20,6 +20,8 @@ export interface StoredKey {
 
 /** The calls to a key service. `create` and `refresh` never overlap. */
 export interface KeyService {
+  /** The key identifier. */
+  readonly identifier: string;
   /** Returns this server's keys, oldest first. An ID may occur twice after an interrupted rotation. */
   list(): Promise<readonly StoredKey[]>;
   /** Creates the key that `list` will return last for this ID, in place of `replaced`. */

@@ -25,6 +25,7 @@ async function setUp(...keys: StoredKey[]) {
     return value;
   };
   const service: KeyService = {
+    identifier: 'test',
     list: () => Promise.resolve(keys),
     create: (id) => answer('create', id, stored(id, `new-${id}`)),
     sign: ({ name }) => answer('sign', name, data),

@@ -12,8 +12,10 @@ export async function openServiceKeyManager(
   service: KeyService,
   host: Required<KeyServiceHost>,
 ): Promise<KeyManager> {
-  const stored = await service.list().catch(failedTo('list the keys'));
-  return new ServiceKeyManager(service, host, stored);
+  const manager = new ServiceKeyManager(service, host);
+  await manager.shared.reload();
+  manager.startRefreshing();
+  return manager;
 }
 
 /** Adds the type to a key that the service described. Throws KEY_INVALID. */
@@ -24,6 +26,7 @@ export function storedKeyOf(id: string, name: string, publicKeyDer: Uint8Array):
 }
 
 class ServiceKeyManager implements KeyManager {
+  readonly shared: NonNullable<KeyManager['shared']>;
   readonly #service: KeyService;
   readonly #host: Required<KeyServiceHost>;
   readonly #signer: ServiceSigner;
@@ -32,12 +35,16 @@ class ServiceKeyManager implements KeyManager {
   readonly #keys = new Map<string, ManagedKey>();
   #queue: Promise<unknown> = Promise.resolve();
 
-  constructor(service: KeyService, host: Required<KeyServiceHost>, stored: readonly StoredKey[]) {
+  constructor(service: KeyService, host: Required<KeyServiceHost>) {
     this.#service = service;
     this.#host = host;
     this.#signer = new ServiceSigner(service, host);
-    for (const key of stored) this.#use(key);
-    if (service.refresh !== undefined) this.#after(firstRefreshMs, () => this.#refreshAll());
+    const reload = () => this.#enqueue(() => this.#load());
+    this.shared = { identifier: service.identifier, reload };
+  }
+
+  startRefreshing(): void {
+    if (this.#service.refresh !== undefined) this.#after(firstRefreshMs, () => this.#refreshAll());
   }
 
   async generateKey(id: string, type: KeyType): Promise<ManagedKey> {
@@ -57,6 +64,11 @@ class ServiceKeyManager implements KeyManager {
 
   getKeys(): readonly ManagedKey[] {
     return [...this.#keys.values()];
+  }
+
+  async #load(): Promise<void> {
+    const stored = await this.#service.list().catch(failedTo('list the keys'));
+    for (const key of stored) this.#use(key);
   }
 
   #use(key: StoredKey): ManagedKey {

@@ -1,10 +1,12 @@
 import type { TlsCredentials } from '../../common/rpc/server/tls-listener.ts';
 import { localAuthorityApi } from '../api/local-authority/local-authority-api.ts';
+import { isInMemory } from '../backup/places.ts';
 import { watchAuthorityExpiry } from '../ca/authority-expiry.ts';
 import { CaManager } from '../ca/ca-manager.ts';
 import { CaSigner } from '../ca/ca-signer.ts';
 import { ServerSvidRotator } from '../ca/server-svid.ts';
 import type { ServerContext } from '../context.ts';
+import { Lease } from '../registrar/lease.ts';
 import { serverCredentials } from '../../common/rpc/server/svid-credentials.ts';
 import type { ServerCache } from './cache.ts';
 import type { Feature } from './feature.ts';
@@ -90,6 +92,8 @@ async function startCa(
     keys,
     composers,
     store,
+    isEphemeral: isInMemory(config.plugins),
+    lease: keys.shared && new Lease(`keys/${keys.shared.identifier}`, store.leases, clock),
     clock,
     log: log.child({ subsystem_name: 'ca_manager' }),
   });

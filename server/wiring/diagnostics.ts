@@ -11,9 +11,14 @@ import type { Feature } from './feature.ts';
 export function startDiagnostics(
   { clock, config, logControl }: ServerContext,
   { agents, bundles, entries }: ServerCache,
-  { svid }: AuthorityFeature,
+  { ca, svid }: AuthorityFeature,
 ): Feature {
   const hasBundle = () => bundles.has(config.trustDomain);
+  const canSign = () =>
+    ca.checkKeys().then(
+      () => true,
+      () => false,
+    );
   const counts = () => ({
     agents: agents.size,
     entries: entries.size,
@@ -23,7 +28,7 @@ export function startDiagnostics(
     adminMethods: [
       ...loggerApi(logControl),
       ...debugApi({ clock, serverSvid: () => svid.current(), counts }),
-      ...healthApi(hasBundle),
+      ...healthApi(async () => hasBundle() && (await canSign())),
     ],
   };
 }
@@ -36,7 +41,11 @@ export function healthChecks(
 ): ReturnType<typeof serverChecks> {
   return serverChecks({
     hasBundle: () => bundles.has(config.trustDomain),
-    checkSigner: () => void ca.x509.signer(),
+    checkSigner() {
+      ca.x509.signer();
+      // These checks run every 5 s, and a key service bills each signature.
+      return ca.checkKeys(30_000);
+    },
     rotationFailure: () => ca.failure,
     datastoreFailure: () => contact.failure,
     pingDatastore: () => store.changes.revision(),

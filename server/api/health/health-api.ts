@@ -5,16 +5,14 @@ import { healthService } from '../../../common/rpc/services/health.ts';
 import { grpc } from '../../../proto/gen/grpc-health.js';
 import { notServed } from '../not-served.ts';
 
-/** Serves `grpc.health.v1.Health`. Reports SERVING while the server has its own bundle. */
-export function healthApi(isServing: () => boolean): readonly ServedMethod[] {
+/** Serves `grpc.health.v1.Health`. Reports SERVING while `isServing` resolves to true. */
+export function healthApi(isServing: () => Promise<boolean>): readonly ServedMethod[] {
   return [
-    serveUnary(healthService.Check, ({ service }) => {
+    serveUnary(healthService.Check, async ({ service }) => {
       if (service !== '') {
-        return Promise.reject(
-          new SpiffeError('INVALID_ARGUMENT', 'per-service health is not supported'),
-        );
+        throw new SpiffeError('INVALID_ARGUMENT', 'per-service health is not supported');
       }
-      return Promise.resolve({ status: isServing() ? SERVING : NOT_SERVING });
+      return { status: (await isServing()) ? SERVING : NOT_SERVING };
     }),
     notServed(healthService.List),
     notServed(healthService.Watch),

@@ -20,14 +20,18 @@ interface KmsOptions {
 
 /** This server's keys in KMS. An alias finds a key at startup; after that it is addressed by its key ID. */
 export class KmsKeys implements KeyService {
+  readonly identifier: string;
   readonly #options: KmsOptions;
   readonly #host: Required<KeyServiceHost>;
   readonly #kms: KMS;
   readonly #call: { readonly abortSignal: AbortSignal };
   /** The keys of failed attempts. A retry uses the same key, because each key costs money. */
   readonly #attempts = new Map<string, string>();
+  /** The key that was created last, which KMS may not show to every call yet. */
+  #newest = '';
 
   constructor(options: KmsOptions, host: Required<KeyServiceHost>) {
+    this.identifier = options.identifier.value;
     this.#options = options;
     this.#host = host;
     this.#kms = options.kms;
@@ -55,10 +59,11 @@ export class KmsKeys implements KeyService {
     }
     const name = this.#attempts.get(attempt) ?? (await this.#createKey(id, type));
     this.#attempts.set(attempt, name);
+    this.#newest = name;
     const key = await this.#read(id, name);
     const alias = { AliasName: this.#options.names.aliasOf(id), TargetKeyId: name };
-    if (target === undefined) await this.#kms.createAlias(alias, this.#call);
-    else await this.#kms.updateAlias(alias, this.#call);
+    const move = target === undefined ? 'createAlias' : 'updateAlias';
+    await this.#whenVisible(name, () => this.#kms[move](alias, this.#call));
     this.#attempts.delete(attempt);
     return key;
   }
@@ -66,9 +71,11 @@ export class KmsKeys implements KeyService {
   async sign(key: StoredKey, digest: Buffer, hash: HashName, abortSignal: AbortSignal) {
     const scheme = key.type.startsWith('rsa-') ? 'RSASSA_PKCS1_V1_5' : 'ECDSA';
     const SigningAlgorithm = `${scheme}_${hashNames[hash]}` as const;
-    const { Signature } = await this.#kms.sign(
-      { KeyId: key.name, Message: digest, MessageType: 'DIGEST', SigningAlgorithm },
-      { abortSignal },
+    const { Signature } = await this.#whenVisible(key.name, () =>
+      this.#kms.sign(
+        { KeyId: key.name, Message: digest, MessageType: 'DIGEST', SigningAlgorithm },
+        { abortSignal },
+      ),
     );
     return Signature ?? missing('Signature');
   }
@@ -90,8 +97,20 @@ export class KmsKeys implements KeyService {
     if (Tags !== undefined) await this.#kms.tagResource({ KeyId: name, Tags }, this.#call);
   }
 
+  /** Repeats a call that does not find a new key, because KMS is eventually consistent. */
+  async #whenVisible<T extends object>(name: string, call: () => Promise<T>): Promise<T> {
+    for (const pauseMs of name === this.#newest ? visibilityPausesMs : []) {
+      const answer = await call()
+        .catch(unlessNamed('NotFoundException'))
+        .catch(unlessNamed('KMSInvalidStateException'));
+      if (answer !== undefined) return answer;
+      await this.#host.clock.sleep(pauseMs, this.#host.signal);
+    }
+    return call();
+  }
+
   #foreignAlias(id: string): SpiffeError {
-    const rule = `${this.#options.names.aliasOf(id)} names another server's key: give each server its own key identifier`;
+    const rule = `${this.#options.names.aliasOf(id)} names another server's key: servers with different databases need different key identifiers`;
     return new SpiffeError('FAILED_PRECONDITION', rule);
   }
 
@@ -112,7 +131,9 @@ export class KmsKeys implements KeyService {
   /** Fails for a disabled key, so that the operator can enable it before a new CA takes its alias. */
   async #read(id: string, name: string): Promise<StoredKey> {
     try {
-      const { PublicKey } = await this.#kms.getPublicKey({ KeyId: name }, this.#call);
+      const { PublicKey } = await this.#whenVisible(name, () =>
+        this.#kms.getPublicKey({ KeyId: name }, this.#call),
+      );
       return storedKeyOf(id, name, Buffer.from(PublicKey ?? missing('PublicKey')));
     } catch (cause) {
       const text = `key ${name} of ${this.#options.names.aliasOf(id)}: ${messageOf(cause)}`;
@@ -141,6 +162,7 @@ function missing(field: string): never {
   throw new SpiffeError('UNAVAILABLE', `unexpected response from KMS: ${field} is missing`);
 }
 
+const visibilityPausesMs = [250, 500, 1_000, 2_000, 4_000];
 const hashNames = { sha256: 'SHA_256', sha384: 'SHA_384', sha512: 'SHA_512' } as const;
 const keySpecs: Record<KeyType, KeySpec> = {
   'ec-p256': 'ECC_NIST_P256',

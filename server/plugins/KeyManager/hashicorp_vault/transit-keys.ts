@@ -22,11 +22,13 @@ interface TransitOptions {
  * Vault does not change the CA.
  */
 export class TransitKeys implements KeyService {
+  readonly identifier: string;
   readonly #options: TransitOptions;
   /** The names of failed attempts. A retry uses the same name, so that it leaves no key behind. */
   readonly #attempts = new Map<string, string>();
 
   constructor(options: TransitOptions) {
+    this.identifier = options.identifier.value;
     this.#options = options;
   }
 
