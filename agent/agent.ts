@@ -1,6 +1,7 @@
 // The agent attests its node, syncs entries and SVIDs from the server, and serves them to local
 // workloads. Once started, no outside failure makes it exit.
 import type { CheckState } from '../common/http/health.ts';
+import type { OwnIdentity } from '../common/http/prometheus-listener.ts';
 import { startParts } from '../common/lifecycle/lifecycle.ts';
 import { startPlugins } from './wiring/start-plugins.ts';
 import type { AgentConfig } from './config.ts';
@@ -10,6 +11,7 @@ import { agentHealth } from './endpoints/agent-health.ts';
 import { publicMethods } from './wiring/public-methods.ts';
 import type { Manager } from './manager/manager.ts';
 import { startIdentities } from './wiring/identities.ts';
+import { ownIdentity } from './wiring/own-identity.ts';
 import { createServerConnection } from './wiring/server-connection.ts';
 import { bindSockets } from './wiring/sockets.ts';
 import { startWorkloads } from './wiring/workloads.ts';
@@ -18,6 +20,8 @@ import type { Serving } from './serving.ts';
 export interface RunningAgent {
   readonly serving: Serving;
   readonly manager: Manager;
+  /** Present if the metrics listener has TLS. */
+  readonly identity: OwnIdentity | undefined;
   /** Returns the state that the health listener reports. */
   health(): CheckState;
   /** Stops the plugins, releases the data directory and ends every connection. */
@@ -71,6 +75,7 @@ async function start(context: AgentContext): Promise<RunningAgent> {
   return {
     serving,
     manager,
+    identity: context.config.telemetry.Prometheus?.tls && ownIdentity(context, manager, serving),
     health: () => agentHealth(serving, manager.status, sockets.visibleCallers),
     stop: () => context.lifecycle.stop(),
     reconfigure: () => plugins.runtime.reconfigure(),

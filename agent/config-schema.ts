@@ -47,10 +47,7 @@ const experimentalSchema = () =>
     /** Accepted for older files; it has no effect. */
     socket_transport: z.enum(['grpc-js', 'own']).optional(),
     socket_limits: socketLimitsSchema().prefault({}),
-    require_pq_kem: refused(
-      z.boolean(),
-      'the key exchange groups cannot be restricted; TLS 1.3 prefers X25519MLKEM768 by itself',
-    ),
+    require_pq_kem: z.boolean().default(false),
     named_pipe_name: refused(z.string(), 'named pipes exist on Windows only'),
     admin_named_pipe_name: refused(z.string(), 'named pipes exist on Windows only'),
     feature_flags: refused(z.array(z.string()), 'no feature flag is known'),

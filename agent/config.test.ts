@@ -229,17 +229,27 @@ test('loadAgentConfig names the key and the rule when a value is invalid', () =>
       'insecure_bootstrap = true socket_path = "/a/b" experimental { broker { socket_path = "/a/c" brokers = [{ id = "spiffe://a/b" allowed_reference_types = [{ type_url = "*" }] }] } }',
       /broker.socket_path.*must be outside/,
     ],
-    [
-      'post-quantum only',
-      'insecure_bootstrap = true experimental { require_pq_kem = true }',
-      /require_pq_kem: is not supported/,
-    ],
   ];
   for (const [name, agent, expected] of rows) {
     const faults = faultsOf(() => load(minimal(agent)));
     assert.ok(
       faults.some((fault) => expected.test(fault)),
       `${name}: ${faults.join(' | ')}`,
+    );
+  }
+  for (const [tls, rule] of [
+    ['cert_file = "a"', /either use_spire_svid, or both cert_file and key_file/],
+    ['use_spire_svid = true key_file = "a"', /either use_spire_svid, or both/],
+    ['use_spire_svid = true authorized_spiffe_ids = ["a"]', /authorized_spiffe_ids\[0\]/],
+    [
+      'use_spire_svid = true client_ca_file = "a" authorized_spiffe_ids = ["spiffe://a/b"]',
+      /only one of/,
+    ],
+  ] as const) {
+    const telemetry = `telemetry { Prometheus { port = 1 tls { ${tls} } } }`;
+    assert.match(
+      faultsOf(() => load(`${minimal('insecure_bootstrap = true')}\n${telemetry}`)).join(),
+      rule,
     );
   }
   const m3 = 'telemetry { M3 = [{ address = "a:1" env = "prod" }] Statsd = [{ address = "a" }] }';

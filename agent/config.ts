@@ -50,6 +50,8 @@ export interface AgentConfig extends Bootstrap {
   /** Whether `sync_interval` is set. If so, it applies even while the server sends change notices. */
   readonly isSyncIntervalSet: boolean;
   readonly useSyncAuthorizedEntries: boolean;
+  /** Allows only TLS 1.3 with a post-quantum key exchange. */
+  readonly requirePqKem: boolean;
   readonly socketLimits: AgentBlock['experimental']['socket_limits'];
   /** Calls per second for each caller, by method. Absent or 0 means no limit. */
   readonly rateLimits: AgentBlock['experimental']['ratelimit'];
@@ -162,6 +164,7 @@ function resolveConfig(
     ),
     isSyncIntervalSet: Boolean(experimental.sync_interval),
     useSyncAuthorizedEntries: experimental.use_sync_authorized_entries,
+    requirePqKem: experimental.require_pq_kem,
     socketLimits: experimental.socket_limits,
     rateLimits: experimental.ratelimit,
     telemetry: file.telemetry,

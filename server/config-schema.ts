@@ -67,10 +67,7 @@ const experimentalSchema = z.strictObject({
     rawBlock(),
     'who may call what is a fixed table, see docs/architecture.md',
   ),
-  require_pq_kem: refused(
-    z.boolean(),
-    'the key exchange groups cannot be restricted; TLS 1.3 prefers X25519MLKEM768 by itself',
-  ),
+  require_pq_kem: z.boolean().default(false),
   wit_key_type: refused(z.string(), 'WIT-SVIDs are not served'),
   wit_issuer: refused(z.string(), 'WIT-SVIDs are not served'),
   feature_flags: refused(z.array(z.string()), 'no feature flag is known'),

@@ -55,6 +55,8 @@ export interface ServerConfig {
   };
   readonly changePollMs: number;
   readonly portLimits: ServerBlock['experimental']['port_limits'];
+  /** Allows only TLS 1.3 with a post-quantum key exchange. */
+  readonly requirePqKem: boolean;
   readonly changesKeptMs: number;
   readonly agentSpiffeIdAsSelector: boolean;
   readonly federation: FederationConfig;
@@ -185,6 +187,7 @@ function resolveConfig(
     },
     changePollMs: experimental.cache_reload_interval,
     portLimits: experimental.port_limits,
+    requirePqKem: experimental.require_pq_kem,
     changesKeptMs: experimental.prune_events_older_than,
     agentSpiffeIdAsSelector: experimental.agent_spiffe_id_as_selector,
     federation,

@@ -3,6 +3,7 @@
 // them have started. Whatever has started is stopped again on shutdown or when a later step fails.
 
 import type { CheckState } from '../common/http/health.ts';
+import type { OwnIdentity } from '../common/http/prometheus-listener.ts';
 import { startParts } from '../common/lifecycle/lifecycle.ts';
 import type { ServerConfig } from './config.ts';
 import { openContext, type ServerContext, type ServerHost } from './context.ts';
@@ -29,6 +30,8 @@ export interface RunningServer {
   readonly address: { readonly host: string; readonly port: number };
   /** For the health listener. */
   readonly checks: Readonly<Record<string, () => Promise<CheckState>>>;
+  /** For the metrics listener. */
+  readonly identity: OwnIdentity;
   /** Finishes in-flight calls, closes the sockets, then closes the datastore. */
   stop(): Promise<void>;
   /** Makes plugins read their configuration files again (SIGUSR1). */
@@ -40,14 +43,20 @@ export function startServer(config: ServerConfig, host: ServerHost): Promise<Run
   return startParts(host.log, (lifecycle) => start(openContext(config, host, lifecycle)));
 }
 
-/** Starts the features. Each one depends only on those started before it. */
-async function start(context: ServerContext): Promise<RunningServer> {
-  const { clock, lifecycle, log, pluginHost } = context;
+/** Starts the features that sign and attest. They listen on nothing, so the dry run of a takeover starts them too. */
+export async function startCore(context: ServerContext) {
   const cache = await openCache(context);
   const authority = await startAuthority(context, cache);
   const tokens = await openTokens(context, cache);
   const enrollment = startEnrollment(context, cache);
   const attestation = await startAttestation(context, cache, authority, enrollment, tokens);
+  return { cache, authority, tokens, enrollment, attestation };
+}
+
+/** Starts the features. Each one depends only on those started before it. */
+async function start(context: ServerContext): Promise<RunningServer> {
+  const { clock, lifecycle, log, pluginHost } = context;
+  const { cache, authority, tokens, enrollment, attestation } = await startCore(context);
   const registration = startRegistration(context, cache, attestation);
   const federation = startFederation(context, cache, authority);
   const registrar = startRegistrar(context, cache, attestation, federation);
@@ -81,6 +90,7 @@ async function start(context: ServerContext): Promise<RunningServer> {
   return {
     address,
     checks: healthChecks(context, cache, authority),
+    identity: { svid: () => authority.svid.current(), bundleOf: (name) => cache.bundles.get(name) },
     stop: () => lifecycle.stop(),
     reconfigure: () => pluginHost.runtime.reconfigure(),
   };

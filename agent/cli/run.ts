@@ -41,6 +41,7 @@ export function createRunCommand({ execArgv, pid, stdout, version }: ProgramHost
           const agent = await startAgent(config, { ...parts, plugins, version, pid, logLevel });
           return {
             checks: { agent: () => Promise.resolve(agent.health()) },
+            identity: agent.identity,
             stop: () => agent.stop(),
             reconfigure: () => agent.reconfigure(),
           };

@@ -14,6 +14,7 @@ interface DialServerOptions {
   readonly port: number;
   readonly trustDomain: TrustDomain;
   readonly clock: Clock;
+  readonly requirePqKem?: boolean;
   /**
    * Called at each handshake. If it returns undefined, any chain with the server's SPIFFE ID is
    * trusted (insecure bootstrap).
@@ -33,6 +34,7 @@ export function dialServer(options: DialServerOptions): Channel {
     host,
     port,
     clock,
+    requirePqKem: options.requirePqKem,
     credentials: () => credentials,
     ...(onConnected === undefined ? {} : { onConnected }),
     verifyServer: (chainDer) => verifyServer(chainDer, bundle(), trustDomain, clock.now()),

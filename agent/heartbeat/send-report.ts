@@ -11,6 +11,7 @@ interface SendReportOptions {
   readonly trustDomain: TrustDomain;
   readonly bundle: () => Bundle | undefined;
   readonly clock: Clock;
+  readonly requirePqKem?: boolean;
 }
 
 /**
@@ -32,6 +33,7 @@ export function reportSender(options: SendReportOptions): HeartbeatOptions['send
       },
       body: JSON.stringify(body),
       verify: (socket) => verifyServer(presentedChain(socket), trusted, trustDomain, clock.now()),
+      requirePqKem: options.requirePqKem,
       timeoutMs: 10_000,
       maxBytes: 4096,
       clock,

@@ -1,7 +1,7 @@
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
+import type { OwnIdentity } from '../../common/http/prometheus-listener.ts';
 import { createRpcServer } from '../../common/rpc/server/rpc-server.ts';
 import type { TlsIdentities } from '../../common/rpc/server/tls-listener.ts';
-import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import { tlsPemOf } from '../../common/x509/pem.ts';
 import { verifyX509Svid } from '../../common/x509/svid.ts';
@@ -11,6 +11,7 @@ import type { AgentPlugins } from '../catalog/catalog.ts';
 import type { AgentContext } from '../context.ts';
 import { readProcess } from '../pods/process-cgroup.ts';
 import type { Identities } from './identities.ts';
+import { ownIdentity } from './own-identity.ts';
 import type { Workloads } from './workloads.ts';
 
 /** Serves the SPIFFE Broker API over mTLS. Throws when an address cannot be bound. */
@@ -24,9 +25,11 @@ export async function startBroker(
   const { clock, lifecycle, procPath, spire } = context;
   const { brokers, socket_path: path } = config;
   const log = context.log.child({ subsystem_name: 'broker_api' });
+  const identity = ownIdentity(context, manager, serving);
   const tls = {
-    credentials: ownCredentials(serving),
-    verifyClient: brokerVerifier(context, config, manager),
+    credentials: () => tlsPemOf(identity.svid()),
+    verifyClient: brokerVerifier(context, config, identity),
+    requirePqKem: context.config.requirePqKem,
   };
   const serve = (network: 'unix' | 'tcp', address: string) => {
     const methods = createBrokerApi({
@@ -51,27 +54,12 @@ export async function startBroker(
   if (address) await serve('tcp', config.bind_address).listenTls({ ...tls, ...address });
 }
 
-function ownCredentials(serving: Workloads['serving']): TlsIdentities['credentials'] {
-  return () => {
-    const { state } = serving;
-    if (state.kind !== 'active') throw serving.reason();
-    return tlsPemOf({ chainDer: state.svid.chainDer, keyPair: state.svid.key.keyPair() });
-  };
-}
-
 function brokerVerifier(
-  { clock, run }: AgentContext,
+  { clock }: AgentContext,
   { brokers }: BrokerConfig,
-  manager: Identities['manager'],
+  { bundleOf }: OwnIdentity,
 ): TlsIdentities['verifyClient'] {
-  let bundles: readonly Bundle[] = [];
-  run({
-    async run(signal) {
-      for await (const latest of manager.bundles(signal)) bundles = latest;
-    },
-  });
-  const rootsOf = (name: TrustDomain) =>
-    bundles.find(({ trustDomain }) => trustDomain === name)?.x509Authorities.map(({ der }) => der);
+  const rootsOf = (name: TrustDomain) => bundleOf(name)?.x509Authorities.map(({ der }) => der);
   return (chainDer) => {
     const { spiffeId, leaf } = verifyX509Svid(chainDer, rootsOf, clock.now());
     if (!brokers.some(({ id }) => id === spiffeId))

@@ -27,7 +27,11 @@ interface HeartbeatDeps {
  * It authenticates with a node token, which it first requests over the agent's gRPC connection.
  */
 export function createHeartbeat(
-  { server, trustDomain }: Pick<AgentConfig, 'server' | 'trustDomain'>,
+  {
+    requirePqKem,
+    server,
+    trustDomain,
+  }: Pick<AgentConfig, 'requirePqKem' | 'server' | 'trustDomain'>,
   { client, clock, incidents, log, manager, plugins, streams, version }: HeartbeatDeps,
 ): Heartbeat {
   return new Heartbeat({
@@ -35,7 +39,7 @@ export function createHeartbeat(
       const issued = await client.issueNodeToken(signal);
       return { ...issued, endpoint: endpointAt(issued.endpoint, server.host) };
     },
-    send: reportSender({ trustDomain, bundle: () => manager.bundle, clock }),
+    send: reportSender({ trustDomain, bundle: () => manager.bundle, clock, requirePqKem }),
     facts: reportFacts({
       version,
       evidence: {

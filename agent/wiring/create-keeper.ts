@@ -27,7 +27,7 @@ export function createKeeper(
   const { availabilityTargetMs: target, rebootstrap, server, trustBundle, trustDomain } = config;
   const log = context.log.child({ subsystem_name: 'attestor' });
   const progress = new BootstrapProgress({ storage, clock, log, metrics: spire.metrics });
-  const address = { ...server, trustDomain, clock };
+  const address = { ...server, trustDomain, clock, requirePqKem: config.requirePqKem };
   return new AgentSvidKeeper({
     trustDomain,
     storage,

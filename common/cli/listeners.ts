@@ -2,6 +2,7 @@ import { hostname } from 'node:os';
 import type { z } from 'zod';
 import type { Clock } from '../clock/clock.ts';
 import type { CheckState, healthChecksSchema } from '../http/health.ts';
+import type { PrometheusHost } from '../http/prometheus-listener.ts';
 import type { Lifecycle } from '../lifecycle/lifecycle.ts';
 import type { Logger } from '../log/logger.ts';
 import { fanOut } from '../telemetry/fan-out.ts';
@@ -17,6 +18,9 @@ interface ListenerHost {
   readonly lifecycle: Lifecycle;
 }
 
+/** What the metrics listener also needs for TLS. */
+type MetricsHost = ListenerHost & PrometheusHost;
+
 export type HealthChecksConfig = z.output<ReturnType<typeof healthChecksSchema>>;
 
 /** Health checks, keyed by their name in the JSON response. */
@@ -26,7 +30,7 @@ export type Checks = Readonly<Record<string, () => Promise<CheckState>>>;
 export async function startMetrics(
   telemetry: TelemetryConfig,
   trustDomain: string,
-  host: ListenerHost,
+  host: MetricsHost,
 ): Promise<Metrics> {
   const labels = labelsOf(telemetry, trustDomain);
   const sinks = [
@@ -49,14 +53,14 @@ function labelsOf(telemetry: TelemetryConfig, trustDomain: string): Record<strin
 async function prometheusSinks(
   { MetricPrefix: prefix, Prometheus: listener }: TelemetryConfig,
   labels: Readonly<Record<string, string>>,
-  host: ListenerHost,
+  host: MetricsHost,
 ): Promise<readonly Metrics[]> {
   if (listener === undefined) return [];
   const { createPrometheusMetrics } = await import('../telemetry/prometheus.ts');
   const { servePrometheus } = await import('../http/prometheus-listener.ts');
   const metrics = createPrometheusMetrics({ prefix, processMetrics: true, labels });
   await startOptional('Failed to serve metrics', host, () =>
-    servePrometheus(metrics, listener, host.log),
+    servePrometheus(metrics, listener, host),
   );
   return [metrics];
 }

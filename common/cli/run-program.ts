@@ -1,6 +1,7 @@
 import { cpuUsage, memoryUsage } from 'node:process';
 import { systemClock, type Clock } from '../clock/clock.ts';
 import { messageWithCauses } from '../errors/spiffe-error.ts';
+import type { OwnIdentity } from '../http/prometheus-listener.ts';
 import { Lifecycle, onSignal, terminationSignal } from '../lifecycle/lifecycle.ts';
 import { giveBackMemory, keepHeapSmall, memoryOfProcess } from '../process/spare-memory.ts';
 import type { LogConfig } from '../log/log-config.ts';
@@ -22,6 +23,7 @@ import {
 interface ProgramConfig {
   readonly trustDomain: string;
   readonly log: LogConfig;
+  readonly requirePqKem?: boolean;
   readonly telemetry: TelemetryConfig;
   readonly healthChecks: HealthChecksConfig;
   /** The port for profiles; undefined when profiling is off. */
@@ -43,6 +45,7 @@ export interface ProgramParts {
 interface RunningProgram {
   /** The checks that the health listener serves. */
   readonly checks: Checks;
+  readonly identity?: OwnIdentity | undefined;
   stop(): Promise<void>;
   /** Called on SIGUSR1. */
   reconfigure(): Promise<void>;
@@ -93,7 +96,9 @@ export async function runProgram(program: Program, io: CliIo): Promise<number> {
   log.info(...program.starting);
   try {
     const host = { clock: systemClock, log, lifecycle };
-    const metrics = await startMetrics(config.telemetry, config.trustDomain, host);
+    let identity: OwnIdentity | undefined = undefined;
+    const tls = { identity: () => identity, requirePqKem: config.requirePqKem };
+    const metrics = await startMetrics(config.telemetry, config.trustDomain, { ...host, ...tls });
     const { clock } = host;
     if (program.staysSmall === true) trimOnFree();
     const memory = memoryOfProcess({ cpuUsage, memoryUsage }, loadTrim());
@@ -108,6 +113,7 @@ export async function runProgram(program: Program, io: CliIo): Promise<number> {
     const running = await program.start(parts);
     if (program.staysSmall === true) keepHeapSmall();
     lifecycle.defer(program.name, () => running.stop());
+    identity = running.identity;
     reconfigure = () => running.reconfigure();
     replaceChecks(running.checks);
     await ended;

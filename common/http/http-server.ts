@@ -6,11 +6,14 @@ import fastify, { type FastifyInstance } from 'fastify';
 import { lookup } from 'node:dns/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import { createSecureContext, type SecureContext, type Server as TlsServer } from 'node:tls';
+import type { Server as TlsServer } from 'node:tls';
 import { SpiffeError } from '../errors/spiffe-error.ts';
 import type { Logger } from '../log/logger.ts';
 import { limitHandshakes, limitPerAddress, type HandshakeRate } from './connection-limit.ts';
+import { secureOptions, watchTls, type HttpTls, type HttpTlsOptions } from './server-tls.ts';
 import { hostAndPort } from '../text/host-port.ts';
+
+export type { HttpTls };
 
 export interface HttpResponse {
   readonly status: number;
@@ -43,7 +46,7 @@ export interface HttpRequest {
 /** Handles any method on its path. A thrown error is logged and becomes a 500 response. */
 export type HttpHandler = (request: HttpRequest) => HttpResponse | Promise<HttpResponse>;
 
-export interface HttpServerOptions {
+export interface HttpServerOptions extends HttpTlsOptions {
   readonly host: string;
   /** 0 selects any free port. */
   readonly port: number;
@@ -59,17 +62,12 @@ export interface HttpServerOptions {
   readonly maxConnections?: number;
   /** The limit per address or IPv6 /64. Default: a quarter of `maxConnections`. */
   readonly maxConnectionsPerAddress?: number;
-  /** How long a TLS handshake may take. Default 10 s. */
-  readonly handshakeTimeoutMs?: number;
   /** Overrides `defaultTimeouts`. */
   readonly timeouts?: Partial<HttpTimeouts>;
   /** The TLS handshake rate per address or IPv6 /64. Defaults to that of the server's API port. */
   readonly handshakes?: HandshakeRate;
   /** Serves TLS if present. A function is called for each connection and must be fast. */
   readonly tls?: HttpTls | (() => HttpTls);
-  /** Returns the certificate for a name's TLS-ALPN-01 challenge (RFC 8737 §3). */
-  readonly acmeChallenge?: (serverName: string) => HttpTls | undefined;
-  readonly log: Logger;
 }
 
 /**
@@ -85,13 +83,6 @@ interface HttpTimeouts {
 }
 
 const defaultTimeouts: HttpTimeouts = { headersMs: 10_000, requestMs: 10_000, idleMs: 30_000 };
-
-export interface HttpTls {
-  readonly certPem: string;
-  readonly keyPem: string;
-  /** If set, clients must present a certificate that chains to one of these CAs. */
-  readonly clientCaPem?: string;
-}
 
 export interface HttpServer {
   readonly port: number;
@@ -166,8 +157,7 @@ function createApp(options: HttpServerOptions): FastifyInstance {
     tls === undefined
       ? fastify({ ...settings, http })
       : fastify({ ...settings, https: { ...http, ...secureOptions(tls, options) } });
-  if (typeof tls === 'function')
-    reloadTlsPerConnection(app.server as unknown as TlsServer, tls, log);
+  if (tls !== undefined) watchTls(app.server as unknown as TlsServer, tls, options);
   app.server.maxConnections = maxConnections;
   limitPerAddress(app.server, perAddress, log);
   if (tls !== undefined) limitHandshakes(app.server, log, options.handshakes);
@@ -265,71 +255,8 @@ function send(
   return reply.code(status).type(contentType).send(body);
 }
 
-function secureOptions(tls: HttpTls | (() => HttpTls), options: HttpServerOptions) {
-  const { acmeChallenge, handshakeTimeoutMs = 10_000 } = options;
-  const now = typeof tls === 'function' ? tls() : tls;
-  return {
-    ...tlsOptions(now),
-    // Node's default is two minutes, during which a silent client holds a connection slot.
-    handshakeTimeout: handshakeTimeoutMs,
-    ...(acmeChallenge !== undefined && challengeOptions(acmeChallenge)),
-  };
-}
-
-/**
- * Returns the TLS options for TLS-ALPN-01. SNI and ALPN only select the certificate and are not
- * checked afterwards.
- */
-function challengeOptions(certificateFor: NonNullable<HttpServerOptions['acmeChallenge']>) {
-  const challenged = new WeakSet<object>();
-  return {
-    ALPNCallback(this: object, { protocols }: { protocols: string[] }) {
-      if (!protocols.includes(acmeProtocol)) {
-        return protocols.includes('http/1.1') ? 'http/1.1' : undefined;
-      }
-      challenged.add(this);
-      return acmeProtocol;
-    },
-    // OpenSSL calls this after ALPNCallback, at least in TLS 1.3.
-    SNICallback(
-      this: object,
-      serverName: string,
-      done: (error: Error | null, context?: SecureContext) => void,
-    ) {
-      const found = challenged.has(this) ? certificateFor(serverName) : undefined;
-      done(null, found && createSecureContext({ cert: found.certPem, key: found.keyPem }));
-    },
-  };
-}
-
-/** Gives each new connection the current certificate, or the last valid one if `source` throws. */
-function reloadTlsPerConnection(server: TlsServer, source: () => HttpTls, log: Logger): void {
-  let served = source();
-  server.prependListener('connection', () => {
-    try {
-      const now = source();
-      if (now === served) return;
-      server.setSecureContext(tlsOptions(now));
-      served = now;
-    } catch (error) {
-      log.error('Failed to renew the certificate of an HTTP server', { error });
-    }
-  });
-}
-
-function tlsOptions({ certPem, keyPem, clientCaPem }: HttpTls) {
-  const client = { ca: clientCaPem, requestCert: true, rejectUnauthorized: true };
-  return {
-    cert: certPem,
-    key: keyPem,
-    minVersion: 'TLSv1.2' as const,
-    ...(clientCaPem === undefined ? {} : client),
-  };
-}
-
 /** Browsers and libraries send one request at a time per connection. */
 const maxUnread = 8;
-const acmeProtocol = 'acme-tls/1';
 const badRequest: HttpResponse = { status: 400, contentType: 'text/plain', body: 'bad request\n' };
 const notFound: HttpResponse = { status: 404, contentType: 'text/plain', body: 'not found\n' };
 const internalError: HttpResponse = {

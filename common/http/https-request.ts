@@ -3,6 +3,7 @@ import { isIP } from 'node:net';
 import { connect, type ConnectionOptions, type TLSSocket } from 'node:tls';
 import type { Clock } from '../clock/clock.ts';
 import { messageOf, SpiffeError } from '../errors/spiffe-error.ts';
+import { keyExchangeOptions } from '../x509/key-exchange.ts';
 import { request as httpRequest } from './node-http.ts';
 import { connectWithProxyFallback } from './proxy-fallback.ts';
 
@@ -15,6 +16,8 @@ export interface HttpsRequest {
   readonly ca?: readonly string[];
   /** Throws if the server is not the expected one. Runs before the request is sent. */
   verify(socket: TLSSocket): void;
+  /** Allows only TLS 1.3 with a post-quantum key exchange. */
+  readonly requirePqKem?: boolean | undefined;
   readonly timeoutMs: number;
   readonly maxBytes: number;
   readonly clock: Pick<Clock, 'after'>;
@@ -75,14 +78,14 @@ async function exchange(request: HttpsRequest, signal: AbortSignal): Promise<Htt
   }
 }
 
-function connectionOptions({ url, ca }: HttpsRequest): ConnectionOptions {
+function connectionOptions({ url, ca, requirePqKem }: HttpsRequest): ConnectionOptions {
   const host = url.hostname.replace(/^\[|\]$/g, '');
   return {
     host,
     port: url.port === '' ? 443 : Number(url.port),
     ...(isIP(host) === 0 && { servername: host }),
     ...(ca !== undefined && { ca: [...ca] }),
-    minVersion: 'TLSv1.2',
+    ...keyExchangeOptions(requirePqKem),
     ALPNProtocols: ['http/1.1'],
     // `verify` checks the server before anything is sent.
     rejectUnauthorized: false,

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { silentLogger } from '../log/logger.ts';
+import { systemClock } from '../clock/clock.ts';
 import { servePrometheus } from '../http/prometheus-listener.ts';
 import { createPrometheusMetrics } from './prometheus.ts';
 
@@ -11,7 +12,11 @@ test('servePrometheus exposes prefixed counters, gauges and histograms on any pa
   calls.inc({ status: 'OK' }, 2);
   metrics.gauge('started', 'Started').set(1);
   metrics.histogram('sync-seconds', 'Sync', [0.1, 1]).observe(0.5);
-  const server = await servePrometheus(metrics, { host: '127.0.0.1', port: 0 }, silentLogger);
+  const server = await servePrometheus(
+    metrics,
+    { host: '127.0.0.1', port: 0 },
+    { log: silentLogger, clock: systemClock, identity: () => undefined, requirePqKem: false },
+  );
   try {
     const response = await fetch(`http://127.0.0.1:${server.port}/whatever`);
     assert.match(response.headers.get('content-type') ?? '', /^text\/plain/);

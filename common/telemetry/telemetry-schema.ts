@@ -1,5 +1,7 @@
 import { z } from 'zod';
 import { hostSchema, portSchema, rawBlock, refused, writtenAs } from '../config/schema.ts';
+import { messageOf } from '../errors/spiffe-error.ts';
+import { parseSpiffeId } from '../spiffe/spiffe-id.ts';
 import { bareHost, hostAndPort } from '../text/host-port.ts';
 
 /** The settings from SPIRE's `telemetry` block. */
@@ -52,8 +54,34 @@ const prometheusSchema = () =>
   z.strictObject({
     host: hostSchema().default('localhost'),
     port: portSchema(),
-    tls: refused(rawBlock(), 'metrics are served without TLS; keep the host on loopback'),
+    tls: prometheusTlsSchema().optional(),
   });
+
+const prometheusTlsSchema = () =>
+  z
+    .strictObject({
+      cert_file: z.string().default(''),
+      key_file: z.string().default(''),
+      client_ca_file: z.string().default(''),
+      use_spire_svid: z.boolean().default(false),
+      authorized_spiffe_ids: z.array(z.string().superRefine(checkSpiffeId)).default([]),
+    })
+    .refine(
+      (tls) => [tls.cert_file, tls.key_file].every((path) => (path === '') === tls.use_spire_svid),
+      'needs either use_spire_svid, or both cert_file and key_file',
+    )
+    .refine(
+      (tls) => tls.client_ca_file === '' || tls.authorized_spiffe_ids.length === 0,
+      'takes only one of client_ca_file and authorized_spiffe_ids',
+    );
+
+function checkSpiffeId(text: string, context: z.RefinementCtx): void {
+  try {
+    parseSpiffeId(text);
+  } catch (error) {
+    context.addIssue({ code: 'custom', message: messageOf(error) });
+  }
+}
 
 const m3Reason =
   'no maintained library implements the M3 protocol; let the M3 coordinator scrape Prometheus';

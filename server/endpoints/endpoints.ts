@@ -24,6 +24,7 @@ interface EndpointsOptions {
   readonly interceptors: readonly Interceptor[];
   readonly credentials: () => TlsCredentials;
   readonly verifyClient: VerifyClient;
+  readonly requirePqKem?: boolean;
   readonly trackPeers: PeerTracker;
   /** Per-peer limits on the TCP port. */
   readonly tcpLimits: ServerConfig['portLimits'];
@@ -61,8 +62,8 @@ export async function openEndpoints(
     limits: { maxConnections, ...limitsOf(options.tcpLimits) },
   });
   lifecycle.defer('server port', () => server.close({ graceMs }));
-  const { credentials, verifyClient } = options;
-  const bound = await server.listenTls({ ...options.tcp, credentials, verifyClient });
+  const { credentials, verifyClient, requirePqKem } = options;
+  const bound = await server.listenTls({ ...options.tcp, credentials, verifyClient, requirePqKem });
   log.info('Starting Server APIs', {
     address: hostAndPort(bound.host, bound.port),
     network: 'tcp',

@@ -70,6 +70,8 @@ interface FederationListenersOptions {
   readonly bundles: ReadonlyMap<TrustDomain, Bundle>;
   /** The server's own X509-SVID. */
   readonly credentials: () => TlsCredentials;
+  /** Applies to the bundle endpoint. */
+  readonly requirePqKem?: boolean;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -102,6 +104,7 @@ async function openBundleEndpoint(
     routes: {},
     fallback: bundleEndpoint({ bundle, refreshHintSeconds }),
     ...(await tlsOf(auth, { ...options, log }, lifecycle.signal)),
+    requirePqKem: options.requirePqKem,
     log,
   });
   lifecycle.defer('bundle endpoint', () => server.close());

@@ -26,6 +26,7 @@ interface FleetEndpointOptions {
   readonly config: FleetConfig;
   readonly tokens: { report(token: string, report: AgentReport): Promise<SpiffeId> };
   readonly tls: NonNullable<HttpServerOptions['tls']>;
+  readonly requirePqKem?: boolean;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -48,6 +49,7 @@ export async function openFleetEndpoint(
     maxConnectionsPerAddress: config.maxConnectionsPerAddress,
     handshakeTimeoutMs: config.handshakeTimeoutMs,
     tls,
+    requirePqKem: options.requirePqKem,
     log,
   });
   lifecycle.defer('fleet endpoint', () => server.close());

@@ -17,7 +17,7 @@ export function startFederation(
   { credentials }: AuthorityFeature,
 ): FederationFeature {
   const { audit, clock, lifecycle, log } = context;
-  const { dataDir, federation: config, trustDomain } = context.config;
+  const { dataDir, federation: config, requirePqKem, trustDomain } = context.config;
   const { bundles, follower, reads, store } = cache;
   const refresher = createRefresher({
     ...cache,
@@ -41,7 +41,16 @@ export function startFederation(
     }),
     async onServing() {
       refresher.run(lifecycle.signal);
-      const options = { config, trustDomain, dataDir, bundles, credentials, clock, log };
+      const options = {
+        config,
+        trustDomain,
+        dataDir,
+        bundles,
+        credentials,
+        requirePqKem,
+        clock,
+        log,
+      };
       await openFederationListeners(options, lifecycle);
     },
   };

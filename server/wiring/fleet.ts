@@ -20,7 +20,7 @@ export function startFleet(
   tokens: TokenServices | undefined,
 ): Feature {
   const { audit, clock, config, lifecycle } = context;
-  const { fleet, trustDomain } = config;
+  const { fleet, requirePqKem, trustDomain } = config;
   const { allowJoinTokens } = config.enrollment;
   const heartbeatIntervalMs = fleet?.heartbeatIntervalMs ?? 60_000;
   return {
@@ -49,7 +49,10 @@ export function startFleet(
       if (fleet === undefined || tokens?.node === undefined) return;
       const tls = httpsCredentials(credentials);
       const log = context.log.child({ subsystem_name: 'fleet' });
-      await openFleetEndpoint({ config: fleet, tokens: tokens.node, tls, clock, log }, lifecycle);
+      await openFleetEndpoint(
+        { config: fleet, tokens: tokens.node, tls, requirePqKem, clock, log },
+        lifecycle,
+      );
     },
   };
 }

@@ -39,6 +39,7 @@ export function serveFeatures(
       ],
       credentials,
       verifyClient: clientVerifier({ ...config, bundles, clock }),
+      requirePqKem: config.requirePqKem,
       trackPeers: createCallerReader(),
       tcpLimits: config.portLimits,
       openFiles: openFileLimit(),

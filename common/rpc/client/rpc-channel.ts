@@ -45,6 +45,8 @@ export interface TlsDialOptions extends DialOptions {
   readonly verifyServer: VerifyServer;
   /** Called for every connection to a verified server, once calls can use it. */
   readonly onConnected?: () => void;
+  /** Allows only TLS 1.3 with a post-quantum key exchange. */
+  readonly requirePqKem?: boolean | undefined;
   readonly clock?: Clock;
 }
 
@@ -73,7 +75,7 @@ export function dialTls(options: TlsDialOptions): RpcChannel {
         if (error === undefined) onConnected();
       });
     const common = { host, port, credentials, verifyServer, onVerified, clock, handshakeMs };
-    const tls = new TlsChannelCredentials(common);
+    const tls = new TlsChannelCredentials({ ...common, requirePqKem: options.requirePqKem });
     const client = new Client(target, tls, clientOptions(options));
     return { client, connectErrors: tls };
   });

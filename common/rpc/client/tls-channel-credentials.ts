@@ -3,6 +3,7 @@ import { connect, type TLSSocket } from 'node:tls';
 import { CallCredentials, ChannelCredentials, type experimental } from '@grpc/grpc-js';
 import type { Clock } from '../../clock/clock.ts';
 import { SpiffeError } from '../../errors/spiffe-error.ts';
+import { keyExchangeOptions } from '../../x509/key-exchange.ts';
 import { presentedChain } from '../presented-chain.ts';
 import { limitConnectTime } from './connect-timeout.ts';
 import type { ConnectErrorSource } from './rpc-error.ts';
@@ -20,6 +21,7 @@ interface ServerVerification {
   readonly onVerified: () => void;
   readonly clock: Clock;
   readonly handshakeMs: number;
+  readonly requirePqKem?: boolean | undefined;
 }
 
 /**
@@ -88,7 +90,7 @@ function handshake(socket: Socket, options: ServerVerification): Promise<TLSSock
   const secured = connect({
     socket,
     ALPNProtocols: ['h2'],
-    minVersion: 'TLSv1.2',
+    ...keyExchangeOptions(options.requirePqKem),
     // `verifyServer` checks the server before any request is sent. SPIFFE does not use host names.
     rejectUnauthorized: false,
     // Without a list, Node parses and keeps all public roots, which takes 1 MiB.

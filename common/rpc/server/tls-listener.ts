@@ -7,6 +7,7 @@ import { ConnectionRefused, type Connection, type Connections, type Serve } from
 import type { PeerIdentity, RemotePeer } from '../contract.ts';
 import { presentedChain } from '../presented-chain.ts';
 import { hostAndPort } from '../../text/host-port.ts';
+import { keyExchangeOptions } from '../../x509/key-exchange.ts';
 import { bindSocketFile, type SocketFile } from './unix-listener.ts';
 
 /**
@@ -25,6 +26,8 @@ export interface TlsIdentities {
   /** Called for each handshake. */
   readonly credentials: () => TlsCredentials;
   readonly verifyClient: VerifyClient;
+  /** Allows only TLS 1.3 with a post-quantum key exchange. */
+  readonly requirePqKem?: boolean | undefined;
 }
 
 export interface TlsListenOptions extends TlsIdentities {
@@ -94,12 +97,12 @@ interface Pending extends Connection {
  * socket is tracked from the start.
  */
 function acceptTls(
-  { credentials, verifyClient }: TlsIdentities,
+  { credentials, verifyClient, requirePqKem }: TlsIdentities,
   connections: Connections,
   { clock, handshakeMs, unauthenticatedMs }: TlsTimeouts,
   serve: Serve,
 ): (raw: Socket) => void {
-  const currentContext = secureContexts(credentials);
+  const currentContext = secureContexts(credentials, requirePqKem);
   const serveClient = (socket: TLSSocket, pending: Pending) => {
     const peer = admit(socket, pending, verifyClient, connections);
     // After a bad record, Node keeps the socket open and buffers all further input. Only this
@@ -189,7 +192,10 @@ function admit(
 }
 
 /** Returns a getter for the TLS context, which is created again when the credentials change. */
-function secureContexts(credentials: () => TlsCredentials): () => SecureContext {
+function secureContexts(
+  credentials: () => TlsCredentials,
+  requirePqKem?: boolean,
+): () => SecureContext {
   let cached: { readonly of: TlsCredentials; readonly context: SecureContext } | undefined;
   return () => {
     const of = credentials();
@@ -197,7 +203,7 @@ function secureContexts(credentials: () => TlsCredentials): () => SecureContext 
     const context = createSecureContext({
       cert: of.chainPem,
       key: of.keyPem,
-      minVersion: 'TLSv1.2',
+      ...keyExchangeOptions(requirePqKem),
       ciphers: cipherList(),
       honorCipherOrder: true,
       secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,

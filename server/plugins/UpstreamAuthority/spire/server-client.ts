@@ -15,6 +15,7 @@ interface ServerClientOptions {
   readonly host: string;
   readonly port: number;
   readonly socketPath: string;
+  readonly requirePqKem: boolean;
   readonly trustDomain: TrustDomain;
   readonly clock: Clock;
   readonly log: Logger;
@@ -80,10 +81,11 @@ export class ServerClient {
   }
 
   #dial(): RpcChannel {
-    const { host, port, trustDomain, clock, signal } = this.#options;
+    const { host, port, requirePqKem, trustDomain, clock, signal } = this.#options;
     const channel = dialTls({
       host,
       port,
+      requirePqKem,
       clock,
       credentials: () => this.#identity.current && tlsPemOf(this.#identity.current),
       verifyServer: (chainDer) => {

@@ -30,10 +30,7 @@ const config = z.strictObject({
   experimental: z
     .strictObject({
       workload_api_named_pipe_name: refused(z.string(), 'named pipes exist on Windows only'),
-      require_pq_kem: refused(
-        z.boolean(),
-        'the key exchange groups cannot be restricted; TLS 1.3 prefers X25519MLKEM768 by itself',
-      ),
+      require_pq_kem: z.boolean().default(false),
     })
     .prefault({}),
 });
@@ -49,6 +46,7 @@ export const spire = definePlugin({
       host: settings.server_address,
       port: settings.server_port,
       socketPath: resolve(socketPathOf(settings.workload_api_socket)),
+      requirePqKem: settings.experimental.require_pq_kem,
       trustDomain: host.trustDomain,
       clock,
       log,
