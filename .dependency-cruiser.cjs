@@ -106,7 +106,7 @@ module.exports = {
     {
       name: 'sql-drivers-only-in-datastore',
       severity: 'error',
-      from: { pathNot: ['^server/datastore/', '^node_modules', test] },
+      from: { pathNot: ['^server/datastore/', '^node_modules', '^integration/', test] },
       to: { path: '(node_modules/(pg|mysql2)/|^(node:)?sqlite$)' },
     },
     {

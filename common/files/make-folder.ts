@@ -1,5 +1,6 @@
-import { mkdirSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, mkdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { SpiffeError } from '../errors/spiffe-error.ts';
 
 /**
  * Creates a folder and any missing parents. Replaces Node's recursive `mkdirSync`, which never
@@ -13,6 +14,21 @@ export function makeFolder(path: string, mode: number): void {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || parent === path) throw error;
     makeFolder(parent, mode);
     makeOne(path, mode);
+  }
+}
+
+/** Throws STORAGE_FAILED unless this process may write to the path, or create it. Changes nothing. */
+export function checkWritable(path: string): void {
+  if (!existsSync(path) && dirname(path) !== path) {
+    checkWritable(dirname(path));
+    return;
+  }
+  try {
+    accessSync(path, constants.W_OK);
+  } catch (cause) {
+    throw new SpiffeError('STORAGE_FAILED', `unable to write to ${JSON.stringify(path)}`, {
+      cause,
+    });
   }
 }
 

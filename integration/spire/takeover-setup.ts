@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { parseCertificate } from '../../common/x509/certificate.ts';
+import { certificatesToPem } from '../../common/x509/pem.ts';
 import { Connection } from '../../server/datastore/sqlite/connection.ts';
 import type { TestPostgres } from '../../testkit/database/postgres.ts';
-import { runCli, type CliResult } from '../harness/programs.ts';
+import { createTestCa } from '../../testkit/pki/test-ca.ts';
+import { startAgent } from '../harness/agent.ts';
+import { runCli, runCliOrFail, type CliResult } from '../harness/programs.ts';
 import { RunningServer, startServer, type ServerOptions } from '../harness/server.ts';
 import type { Workspace } from '../harness/workspace.ts';
 import { ours, spire } from './peers.ts';
@@ -74,3 +78,70 @@ async function postgresIn(postgres: TestPostgres) {
     deleteOurs: () => sql('DROP SCHEMA public_sigil_takeover CASCADE'),
   };
 }
+
+/** The fields of the commands' output that these tests read. */
+interface Output {
+  readonly agents: [{ id: { path: string }; x509svid_serial_number: string }];
+  readonly entries: [{ id: string; selectors: [{ value: string }] }];
+  readonly prepared_authority: { authority_id: string };
+  readonly svid: { token: string };
+  readonly x509_svid: [string];
+  readonly count: number;
+}
+
+export const ask = (server: RunningServer, ...words: string[]) =>
+  server.json(...words) as Promise<Output>;
+
+export const node = 'spiffe://demo.test/node/agent';
+const listings = [
+  'entry show',
+  'agent list',
+  'bundle show',
+  'bundle list',
+  'federation list',
+  'localauthority x509 show',
+  'localauthority jwt show',
+];
+
+/** Everything that a server lists, read with SPIRE's command line from either server. */
+export async function listAll(server: RunningServer) {
+  const listed: Record<string, unknown> = {};
+  for (const words of listings) {
+    const flags = ['-socketPath', server.socketPath, '-output', 'json'];
+    const text = await runCliOrFail([...spire.server, ...words.split(' '), ...flags]);
+    listed[words] = JSON.parse(text);
+  }
+  // The one difference: a server records in the sequence number that it has started on the copy.
+  return { ...listed, 'bundle show': { ...(listed['bundle show'] as object), sequence_number: 0 } };
+}
+
+/** Gives SPIRE a relationship, an entry that uses every field, a banned agent and an unused token. */
+export async function fill(workspace: Workspace, server: RunningServer) {
+  const partner = await createTestCa({ trustDomain: 'partner.test' });
+  writeFileSync(workspace.path('partner.pem'), certificatesToPem([partner.rootDer]));
+  await server.json(
+    ...'federation create -trustDomain partner.test -bundleEndpointProfile https_spiffe'.split(' '),
+    ...['-bundleEndpointURL', 'https://127.0.0.1:1/bundle'],
+    ...['-endpointSpiffeID', 'spiffe://partner.test/server'],
+    ...['-trustDomainBundlePath', workspace.path('partner.pem')],
+  );
+  const fields = `-entryID full -spiffeID spiffe://demo.test/full -parentID ${node} -selector a:1 -selector b:2:é
+    -dns z.demo.test -dns a.demo.test -federatesWith spiffe://partner.test -admin -downstream -hint internal
+    -x509SVIDTTL 900 -jwtSVIDTTL 120 -entryExpiry 4102444800 -disableX509SVIDPrefetch -jwtSVIDIncludeJTI`;
+  await server.json('entry', 'create', ...fields.split(/\s+/));
+  await server.json('entry', 'update', ...fields.replace('900', '901').split(/\s+/));
+  const banned = await startAgent(workspace, server, { programs: spire, name: 'banned' });
+  await banned.process.stop();
+  const [{ id }] = (await ask(server, 'agent', 'list')).agents;
+  await server.json('agent', 'ban', '-spiffeID', `spiffe://demo.test${id.path}`);
+  await server.joinToken('spiffe://demo.test/node/unused');
+}
+
+export async function issuerOfNewSvids(server: RunningServer) {
+  const minted = await ask(server, 'x509', 'mint', '-spiffeID', 'spiffe://demo.test/probe');
+  return parseCertificate(Buffer.from(minted.x509_svid[0], 'base64')).authorityKeyId;
+}
+
+/** Returns the log of a server that refuses to start. */
+export const refusalOf = async (server: RunningServer) =>
+  (await runCli([...ours.server, 'run', '-config', server.configPath])).stdout;

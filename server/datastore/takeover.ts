@@ -6,8 +6,7 @@ import type { RegistrationEntry } from '../../common/spiffe/registration-entry.t
 import type { Agent } from './records.ts';
 
 /** The tables of SPIRE that a takeover reads. */
-export const spireTableNames = [
-  'migrations',
+const spireTableNames = [
   'bundles',
   'registered_entries',
   'selectors',
@@ -21,9 +20,29 @@ export const spireTableNames = [
 ] as const;
 
 /** The rows of SPIRE's tables at one moment. */
-export type SpireTables = Readonly<
-  Record<(typeof spireTableNames)[number], readonly Readonly<Record<string, unknown>>[]>
->;
+export type SpireTables = Readonly<Record<(typeof spireTableNames)[number], Rows>>;
+
+type Rows = readonly Readonly<Record<string, unknown>>[];
+
+/** Reads all tables with `select`. Throws FAILED_PRECONDITION for a schema that was not tested. */
+export async function readTables(
+  select: (sql: string) => Rows | Promise<Rows>,
+  show: ShowProgress,
+): Promise<SpireTables> {
+  // First, because other versions may lack a table.
+  const version = Number((await select('SELECT version FROM migrations'))[0]?.['version']);
+  if (!(version >= 23 && version <= 25)) {
+    const advice = version < 23 ? 'upgrade SPIRE first' : 'use a newer Sigil';
+    const rule = `SPIRE's database has schema version ${version}; a takeover reads versions 23 to 25, of SPIRE 1.9 to 1.15: ${advice}`;
+    throw new SpiffeError('FAILED_PRECONDITION', rule);
+  }
+  const tables = [];
+  for (const name of spireTableNames) {
+    show(`Reading ${name}`);
+    tables.push([name, await select(`SELECT * FROM ${name}`)]);
+  }
+  return Object.fromEntries(tables) as SpireTables;
+}
 
 /** Receives a line that says what is being done. */
 export type ShowProgress = (text: string) => void;
@@ -49,6 +68,9 @@ export interface TakeoverStore {
 
 /** A row among the CA journals that keeps a server from starting on a copy that is incomplete or may be outdated. */
 export const unfinishedMark = { activeAuthorityId: 'unfinished takeover', data: new Uint8Array() };
+
+/** Finds the row among the CA journals that says where a finished copy came from. The first server to serve deletes it. */
+export const originMarkId = 'origin of the takeover';
 
 /** The tables that a snapshot replaces, in an order that the foreign keys allow. */
 export const snapshotTables = [

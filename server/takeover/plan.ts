@@ -32,12 +32,11 @@ interface PlanInput {
 }
 
 /**
- * Converts SPIRE's tables. Throws FAILED_PRECONDITION for a schema that was not tested, for another trust domain, and
+ * Converts SPIRE's tables. Throws FAILED_PRECONDITION for another trust domain, and
  * when the key manager should have the key of an active CA but does not.
  */
 export function planTakeover(input: PlanInput): Plan {
   const { trustDomain, tables } = input;
-  checkSchema(tables);
   const invalidRows: string[] = [];
   const convert = <T>(table: keyof SpireTables, name: string, record: (row: Row) => T): T[] =>
     tables[table].flatMap((row) => {
@@ -93,6 +92,11 @@ export function planTakeover(input: PlanInput): Plan {
 /** Finds this server's journal by its keys, as the server does when it starts. */
 function authoritiesOf(journals: readonly JournalEntries[], { publicKeys, nowMs }: PlanInput) {
   if (publicKeys === undefined) return { authorities: [], keyless: [memoryKeys] };
+  if (journals.length === 0) {
+    throw refused(
+      "SPIRE's database has no CA journal, which SPIRE 1.8 keeps in a file: upgrade to SPIRE 1.9 or newer and start it once",
+    );
+  }
   const hasKey = (kind: AuthorityKind, { chainDer: [der = new Uint8Array()] }: JournalEntry) => {
     const publicKey = kind === 'x509' ? parseCertificate(der).publicKeyDer : der;
     return publicKeys.some((one) => Buffer.compare(one, publicKey) === 0);
@@ -133,14 +137,6 @@ function unusedTokens({ tables, nowMs }: PlanInput): string[] {
   const count = tables.join_tokens.filter((row) => Number(row['expiry']) * 1000 > nowMs).length;
   const tokens = countText(count, 'unused join token', 'unused join tokens');
   return count === 0 ? [] : [`${tokens}. Generate new ones after the switch.`];
-}
-
-function checkSchema({ migrations }: SpireTables): void {
-  const version = Number(migrations[0]?.['version']);
-  if (version >= 23 && version <= 25) return;
-  throw refused(
-    `SPIRE's database has schema version ${version}; a takeover reads versions 23 to 25, of SPIRE 1.9 to 1.15`,
-  );
 }
 
 function rowsBy(rows: readonly Row[], column: string): (key: unknown) => readonly Row[] {

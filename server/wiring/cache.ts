@@ -11,7 +11,7 @@ import { ChangeFollower } from '../cache/change-follower.ts';
 import { DatastoreContact } from '../cache/datastore-contact.ts';
 import { EntryIndex } from '../cache/entry-index.ts';
 import { entryMirror, notifying, observed, trustDomainMirror } from '../cache/mirrors.ts';
-import { openDatastore } from './open-datastore.ts';
+import { forgetOrigin, openDatastore } from './open-datastore.ts';
 import { operatorReads, type OperatorReads } from '../cache/operator-reads.ts';
 import { ProfileIndex, profileMirror } from '../cache/profile-index.ts';
 import { WatchHub } from '../cache/watch/watch-hub.ts';
@@ -97,5 +97,6 @@ export async function openCache(context: ServerContext): Promise<ServerCache> {
     watches,
     reads: operatorReads(mirrored, { clock, log, metrics }),
     pruning: [{ name: 'changes', everyMs: changesKeptMs / 2, run: pruneChanges }],
+    onServing: () => forgetOrigin(store),
   };
 }

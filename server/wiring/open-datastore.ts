@@ -5,7 +5,7 @@ import { trustDomainOf } from '../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import type { ServerContext } from '../context.ts';
 import type { Datastore } from '../datastore/datastore.ts';
-import { unfinishedMark } from '../datastore/takeover.ts';
+import { originMarkId, unfinishedMark } from '../datastore/takeover.ts';
 
 /**
  * Opens the datastore until the lifecycle ends; waits while it is unreachable. Throws
@@ -21,9 +21,19 @@ export async function openDatastore(context: ServerContext): Promise<Datastore> 
 
 /**
  * Records a first change in a database that a takeover filled, so that no later takeover replaces what this server
- * stores. Refuses the database of an unfinished takeover, on which the server would create a new CA or undo bans.
+ * stores. Refuses the database of an unfinished takeover, on which the server would create a new CA, and an
+ * outdated copy, on which it would undo deletions and bans.
  */
-async function endTakeover(store: Datastore, { config, clock }: ServerContext): Promise<void> {
+async function endTakeover(
+  store: Datastore,
+  { config, clock, env, log }: ServerContext,
+): Promise<void> {
+  const origin = await store.journals.findByActiveAuthority(originMarkId);
+  if (origin !== undefined) {
+    const { checkOrigin } = await import('../takeover/origin.ts');
+    const plugins = store.takeover.isBesideSpire ? config.plugins : undefined;
+    await checkOrigin(origin.data, { plugins, env, log });
+  }
   if ((await store.changes.revision()) > 0) return;
   const isEmpty = (await store.bundles.find(config.trustDomain)) === undefined;
   const mark = await store.journals.findByActiveAuthority(unfinishedMark.activeAuthorityId);
@@ -34,7 +44,20 @@ async function endTakeover(store: Datastore, { config, clock }: ServerContext): 
       `the takeover of SPIRE was not finished: ${advice}`,
     );
   }
-  if (!isEmpty) await store.bundles.change(config.trustDomain, (same) => same, clock.now());
+  if (isEmpty) return;
+  if (origin === undefined) {
+    log.warn("An earlier release made this copy, so it cannot be compared with SPIRE's database");
+  }
+  await store.bundles.change(config.trustDomain, (same) => same, clock.now());
+}
+
+/** Ends the comparison with SPIRE's database. Call it once the server serves, because until then SPIRE may return. */
+export async function forgetOrigin({ journals }: Datastore): Promise<void> {
+  const origin = await journals.findByActiveAuthority(originMarkId);
+  if (origin === undefined) return;
+  // Journals are deleted only by age.
+  await journals.save(origin.id, '', new Uint8Array(), 0);
+  await journals.prune(1);
 }
 
 async function waitForDatastore(context: ServerContext): Promise<Datastore> {

@@ -10,14 +10,17 @@ import { KMS } from '@aws-sdk/client-kms';
 import { parseTrustDomain } from '../../../common/spiffe/trust-domain.ts';
 import { awsKms } from '../../../server/plugins/KeyManager/aws_kms/aws-kms.ts';
 import { findRolePolicy } from '../../../server/plugins/KeyManager/aws_kms/key-policy.ts';
+import { withPostgres } from '../../../testkit/database/postgres.ts';
 import { RecordedLog } from '../../../testkit/envoy/envoy-service.ts';
 import { FakeClock, until } from '../../../testkit/fake-clock.ts';
 import { keyManagerSuite } from '../../../testkit/suites/key-manager-suite.ts';
 import { temporaryFolder } from '../../../testkit/temporary-folder.ts';
 import { eventually, when } from '../../harness/poll.ts';
+import { startServer } from '../../harness/server.ts';
 import { inWorkspace } from '../../harness/workspace.ts';
 import { blockOf } from '../../spire/attested-nodes.ts';
 import { checkTakeover } from '../../spire/key-service-takeover.ts';
+import { checkSharedKeys } from '../../spire/shared-keys.ts';
 import './host.ts';
 import { startMoto } from './moto.ts';
 
@@ -101,6 +104,63 @@ test('aws_kms keeps the old key until the alias has moved, and a retry creates n
   );
   assert.equal((await describe(aliasOf('retry', 'a'))).KeyState, 'Enabled');
   assert.equal(calls.filter((call) => call === 'CreateKey').length, 2);
+});
+
+test('aws_kms waits until KMS shows a new key', async (t) => {
+  const { calls, errors, endpoint } = await startRelay(t);
+  const clock = new FakeClock();
+  const keys = await open('invisible', { endpoint }, { clock });
+  const waits = t.mock.method(clock, 'sleep', () => {
+    errors.delete(calls.at(-1) ?? '');
+    return Promise.resolve();
+  });
+  for (const call of ['GetPublicKey', 'CreateAlias', 'Sign']) errors.set(call, 'NotFoundException');
+  await (await keys.generateKey('a', 'ec-p256')).sign(Buffer.from('a'));
+  assert.equal(waits.mock.callCount(), 3);
+});
+
+/** Returns the keys of a region that can sign. A test that counts keys has a region of its own. */
+async function signingKeysIn(region: string) {
+  const own = new KMS({ ...moto.options, region });
+  const { Keys = [] } = await own.listKeys({});
+  const all = await Promise.all(Keys.map(({ KeyId }) => own.describeKey({ KeyId })));
+  return all.flatMap(({ KeyMetadata: key }) =>
+    key?.Enabled && key.KeyUsage === 'SIGN_VERIFY' ? [key.KeyId ?? ''] : [],
+  );
+}
+
+const pluginIn = (region: string) =>
+  `KeyManager ${blockOf('aws_kms', { ...access, region, key_identifier_value: 'fixed' })}`;
+
+test('a server with SQLite in memory has two keys in KMS after three starts', () =>
+  inWorkspace(async (workspace) => {
+    const datastore = ['database_type = "sqlite3"', 'connection_string = ":memory:"'];
+    for (let start = 0; start < 3; start++) {
+      const server = await startServer(workspace, {
+        datastore,
+        keyManagerPlugin: pluginIn('eu-west-2'),
+      });
+      await eventually('there are two keys', async () =>
+        when((await signingKeysIn('eu-west-2')).length === 2),
+      );
+      await server.process.stop();
+    }
+  }));
+
+await withPostgres('servers with one key identifier', (postgres) => {
+  test('take turns at rotating one CA in KMS', () =>
+    inWorkspace(async (workspace) => {
+      const datastore = [
+        'database_type = "postgres"',
+        `connection_string = "${await postgres.emptySchema()}"`,
+      ];
+      const options = { datastore, keyManagerPlugin: pluginIn('eu-west-3') };
+      await checkSharedKeys(
+        workspace,
+        options,
+        async () => (await signingKeysIn('eu-west-3')).length,
+      );
+    }));
 });
 
 test('aws_kms retries a throttled signature, reports it, and signs again', async (t) => {
@@ -196,22 +256,13 @@ for (const [data, rule] of [
 
 test('sigil-server takes over the keys that spire-server keeps in KMS', () =>
   inWorkspace((workspace) => {
-    // A region of its own, so that it holds no other test's keys.
     const region = 'eu-north-1';
-    const own = new KMS({ ...moto.options, region });
-    const listKeys = async () => {
-      const { Keys = [] } = await own.listKeys({});
-      const all = await Promise.all(Keys.map(({ KeyId }) => own.describeKey({ KeyId })));
-      return all.flatMap(({ KeyMetadata: key }) =>
-        key?.Enabled && key.KeyUsage === 'SIGN_VERIFY' ? [key.KeyId ?? ''] : [],
-      );
-    };
     const data = { ...access, region, key_identifier_file: workspace.path('id') };
     // SPIRE ignores the key `endpoint`.
     const env = { AWS_ENDPOINT_URL: access.endpoint, AWS_EC2_METADATA_DISABLED: 'true' };
     return checkTakeover(
       workspace,
       { env, keyManagerPlugin: `KeyManager ${blockOf('aws_kms', data)}` },
-      listKeys,
+      () => signingKeysIn(region),
     );
   }));

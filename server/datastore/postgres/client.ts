@@ -1,6 +1,7 @@
 import { userInfo } from 'node:os';
 import { Client, TypeOverrides, types, type ClientConfig } from 'pg';
-import type { ConnectionSettings } from './connection-string.ts';
+import type { ConnectionSettings, Host } from './connection-string.ts';
+import { HostRing } from './host-ring.ts';
 import { readPassword } from './password-file.ts';
 import { tlsOptions } from './tls.ts';
 
@@ -27,16 +28,31 @@ export const defaultLimits: TimeLimits = {
 /** For statements over whole tables, and for waiting until another server has finished them. */
 export const longLimits = { statementMs: 600_000, lockMs: 600_000, silenceMs: 610_000 };
 
+/** Connects to the first host that is usable. The caller must close the client. */
+export function connectClient(
+  settings: ConnectionSettings,
+  limits: TimeLimits,
+  hosts: HostRing,
+): Promise<Client> {
+  return hosts.tryEach(() => new (clientClass(settings, limits, hosts))().connect());
+}
+
 /**
  * Returns a pg client class that reads the password file and certificates on construction. It
  * applies session settings after connecting, because poolers reject them as startup parameters.
+ * Each client tries only the current one of `hosts`.
  */
-export function clientClass(settings: ConnectionSettings, limits: TimeLimits): new () => Client {
+export function clientClass(
+  settings: ConnectionSettings,
+  limits: TimeLimits,
+  hosts = new HostRing(settings.hosts),
+): new () => Client {
   return class extends Client {
     readonly #failure: Error | undefined;
+    readonly #host = hosts.current;
 
     constructor() {
-      const { config, failure } = prepare(settings, limits);
+      const { config, failure } = prepare(settings, limits, hosts.current);
       super(config);
       this.#failure = failure;
       // The failed query reports the same error. Without a listener, the event would crash the
@@ -49,6 +65,7 @@ export function clientClass(settings: ConnectionSettings, limits: TimeLimits): n
     /** Fails here if the client's files could not be read; it never connects without them. */
     override connect(callback?: (error: Error) => void): unknown {
       const connected = this.#connect();
+      connected.catch(() => hosts.leave(this.#host));
       if (callback === undefined) return connected;
       // The callback's type does not allow for the success case, which has no error.
       connected.then(() => (callback as () => void)(), callback);
@@ -71,6 +88,7 @@ export function clientClass(settings: ConnectionSettings, limits: TimeLimits): n
         // applies.
         const timeout = { query_timeout: settings.connectTimeoutMs ?? limits.connectMs };
         await this.query({ text: `SELECT ${calls.join(', ')}`, values: session, ...timeout });
+        await checkRole(this, settings, timeout);
       } catch (error) {
         // Callers do not close a client that failed to connect.
         void this.end();
@@ -81,11 +99,26 @@ export function clientClass(settings: ConnectionSettings, limits: TimeLimits): n
   };
 }
 
+/** Rejects a host that is not the one to write to, so that the next is tried. */
+async function checkRole(
+  client: Client,
+  { hosts, needsReadWrite }: ConnectionSettings,
+  timeout: object,
+) {
+  if (hosts.length === 1 && !needsReadWrite) return;
+  const text = `SELECT pg_is_in_recovery() AS standby, current_setting('transaction_read_only')::bool AS read_only`;
+  const { rows } = await client.query<Record<string, boolean>>({ text, ...timeout });
+  const name = `${client.host}:${client.port}`;
+  if (rows[0]?.['standby'] === true) throw new Error(`${name} is a standby, not the primary`);
+  if (needsReadWrite && rows[0]?.['read_only'] === true) throw new Error(`${name} is read-only`);
+}
+
 function prepare(
   settings: ConnectionSettings,
   limits: TimeLimits,
+  host: Host,
 ): { readonly config: ClientConfig; readonly failure?: Error } {
-  const config = clientConfig(settings, limits);
+  const config = { ...host, ...clientConfig(settings, limits) };
   try {
     const { tls, passfile, password } = settings;
     const onSocket = config.host?.startsWith('/') === true;
@@ -109,10 +142,8 @@ function passwordOf(passfile: string, config: ClientConfig): string {
 }
 
 function clientConfig(settings: ConnectionSettings, limits: TimeLimits): ClientConfig {
-  const { host, port, user, database, applicationName, options, connectTimeoutMs } = settings;
+  const { user, database, applicationName, options, connectTimeoutMs } = settings;
   return {
-    ...(host !== undefined && { host }),
-    ...(port !== undefined && { port }),
     ...(user !== undefined && { user }),
     ...(database !== undefined && { database }),
     ...(options !== '' && { options }),

@@ -4,15 +4,20 @@ import { inspect } from 'node:util';
 import { hasCode } from '../../../common/errors/spiffe-error.ts';
 import { parseConnectionString } from './connection-string.ts';
 
-const named = { applicationName: 'sigil-server', options: '', session: {} };
+const named = {
+  hosts: [{}],
+  needsReadWrite: false,
+  applicationName: 'sigil-server',
+  options: '',
+  session: {},
+};
 
 const accepted: readonly [string, object][] = [
   [
     'dbname=spire user=spire host=db.test port=5433 sslmode=verify-full',
     {
       ...named,
-      host: 'db.test',
-      port: 5433,
+      hosts: [{ host: 'db.test', port: 5433 }],
       user: 'spire',
       database: 'spire',
       tls: { mode: 'verify-full' },
@@ -25,12 +30,13 @@ const accepted: readonly [string, object][] = [
   ],
   [
     'host=/run/postgresql sslmode=disable',
-    { ...named, host: '/run/postgresql', tls: { mode: 'disable' } },
+    { ...named, hosts: [{ host: '/run/postgresql' }], tls: { mode: 'disable' } },
   ],
   [`host='' port='' sslmode=''`, { ...named, tls: { mode: 'require' } }],
   [
     'application_name=a connect_timeout=3 search_path=a\\ b options=-cx=1 client_encoding=UTF-8',
     {
+      ...named,
       applicationName: 'a',
       connectTimeoutMs: 3000,
       options: '-cx=1',
@@ -46,18 +52,40 @@ const accepted: readonly [string, object][] = [
     'postgres://us%40er@db.test:5433/sp%20ire?sslmode=disable&connect_timeout=1',
     {
       ...named,
-      host: 'db.test',
-      port: 5433,
+      hosts: [{ host: 'db.test', port: 5433 }],
       user: 'us@er',
       database: 'sp ire',
       connectTimeoutMs: 1000,
       tls: { mode: 'disable' },
     },
   ],
-  ['postgresql://[::1]/x', { ...named, host: '::1', database: 'x', tls: { mode: 'require' } }],
+  [
+    'postgresql://[::1]/x',
+    { ...named, hosts: [{ host: '::1' }], database: 'x', tls: { mode: 'require' } },
+  ],
   [
     'postgres:///spire?host=/run/postgresql',
-    { ...named, host: '/run/postgresql', database: 'spire', tls: { mode: 'require' } },
+    { ...named, hosts: [{ host: '/run/postgresql' }], database: 'spire', tls: { mode: 'require' } },
+  ],
+  [
+    'host=a,b port=1 target_session_attrs=read-write',
+    {
+      ...named,
+      hosts: [
+        { host: 'a', port: 1 },
+        { host: 'b', port: 1 },
+      ],
+      needsReadWrite: true,
+      tls: { mode: 'require' },
+    },
+  ],
+  [
+    'postgres://a:1,b,[::1]:3?target_session_attrs=primary',
+    {
+      ...named,
+      hosts: [{ host: 'a', port: 1 }, { host: 'b' }, { host: '::1', port: 3 }],
+      tls: { mode: 'require' },
+    },
   ],
 ];
 for (const [text, expected] of accepted) {
@@ -87,7 +115,8 @@ const refused: readonly [string, RegExp][] = [
   ['port=0', /port must be a whole number from 1 to 65535/],
   ['port=5432x', /port must be a whole number/],
   ['connect_timeout=-1', /connect_timeout must be a whole number/],
-  ['host=a,b', /host must be one host/],
+  ['host=a,b,c port=1,2', /port must be one port, or one for each host/],
+  ['target_session_attrs=standby', /target_session_attrs must be any, read-write or primary/],
   ['sslcert=/a', /sslcert and sslkey must be set together/],
   ['client_encoding=LATIN1', /client_encoding must be UTF8/],
   ['dbname=a dbname=b', /key "dbname" is given twice/],

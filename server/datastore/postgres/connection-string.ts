@@ -3,9 +3,10 @@ import { Secret } from '../../../common/secret/secret.ts';
 
 /** Where the database is and how to log in. Certificates and password file are read at each connection. */
 export interface ConnectionSettings {
-  /** A name, an address, or the folder of a Unix socket. */
-  readonly host?: string;
-  readonly port?: number;
+  /** In the order in which they are tried. */
+  readonly hosts: readonly [Host, ...Host[]];
+  /** Whether `target_session_attrs` also rules out a primary whose sessions are read-only. */
+  readonly needsReadWrite: boolean;
   readonly user?: string;
   readonly database?: string;
   readonly password?: Secret<string>;
@@ -18,6 +19,12 @@ export interface ConnectionSettings {
   readonly options: string;
   /** Session settings, by their PostgreSQL names. */
   readonly session: Readonly<Record<string, string>>;
+}
+
+export interface Host {
+  /** A name, an address, or the folder of a Unix socket. */
+  readonly host?: string;
+  readonly port?: number;
 }
 
 /** The modes of lib/pq. None falls back to plaintext. */
@@ -44,13 +51,12 @@ export function parseConnectionString(text: string): ConnectionSettings {
   const values = isUrl ? parseUrl(text) : parseKeywords(text);
   for (const [key, value] of values) checkKey(key, value);
   const one = (key: string) => values.get(key) || undefined;
-  const [host, user, database, passfile] = ['host', 'user', 'dbname', 'passfile'].map(one);
+  const [user, database, passfile] = ['user', 'dbname', 'passfile'].map(one);
   const password = one('password');
-  const timeout = wholeNumber(values, 'connect_timeout', 0, 3600);
-  const port = wholeNumber(values, 'port', 1, 65_535);
+  const timeout = wholeNumber(one('connect_timeout'), 'connect_timeout', 0, 3600);
   return {
-    ...(host !== undefined && { host }),
-    ...(port !== undefined && { port }),
+    hosts: hostsOf(values),
+    needsReadWrite: one('target_session_attrs') === 'read-write',
     ...(user !== undefined && { user }),
     ...(database !== undefined && { database }),
     ...(password !== undefined && { password: new Secret(password) }),
@@ -64,6 +70,20 @@ export function parseConnectionString(text: string): ConnectionSettings {
 }
 
 type Values = ReadonlyMap<string, string>;
+
+/** Pairs the lists `host` and `port`. One port applies to all hosts. */
+function hostsOf(values: Values): ConnectionSettings['hosts'] {
+  const listOf = (key: string) => (values.get(key) ?? '').split(',');
+  const [names, ports] = [listOf('host'), listOf('port')];
+  if (ports.length > 1 && ports.length !== names.length) {
+    throw invalid('port must be one port, or one for each host');
+  }
+  const [first = {}, ...rest] = names.map((host, at) => {
+    const port = wholeNumber(ports[at] ?? ports[0], 'port', 1, 65_535);
+    return { ...(host !== '' && { host }), ...(port !== undefined && { port }) };
+  });
+  return [first, ...rest];
+}
 
 function tlsSettings(values: Values): TlsSettings {
   const one = (key: string) => values.get(key) || undefined;
@@ -99,16 +119,17 @@ function checkKey(key: string, value: string): void {
     );
   }
   if (value.includes('\0')) throw invalid(`${key} contains a NUL character`);
-  if (key === 'host' && value.includes(',')) {
-    throw invalid('host must be one host; give a name that always leads to the primary');
+  if (key === 'target_session_attrs' && !['', 'any', 'read-write', 'primary'].includes(value)) {
+    throw invalid(
+      'target_session_attrs must be any, read-write or primary, because the server writes',
+    );
   }
   if (key === 'client_encoding' && !/^utf-?8$/i.test(value)) {
     throw invalid('client_encoding must be UTF8');
   }
 }
 
-function wholeNumber(values: Values, key: string, from: number, to: number): number | undefined {
-  const text = values.get(key);
+function wholeNumber(text: string | undefined, key: string, from: number, to: number) {
   if (text === undefined || text === '') return undefined;
   const number = Number(text);
   if (!/^\d{1,6}$/.test(text) || number < from || number > to) {
@@ -142,11 +163,15 @@ function parseUrl(text: string): Map<string, string> {
   const form =
     /^\w+:\/\/(?:([^@/?#:]*)(?::([^@/?#]*))?@)?([^/?#@]*)(?:\/([^?#]*))?(?:\?([^#]*))?$/u;
   const [, user, password, authority, database, query = ''] = form.exec(text) ?? [];
-  const parts = /^(\[[^\]]*\]|[^:]*)(?::(\d*))?$/u.exec(authority ?? ':-');
-  if (parts === null) throw invalid('must be a URL postgres://user:password@host:port/database');
-  const [, host = '', port] = parts;
+  const hosts = (authority ?? ':-').split(',').map((one) => {
+    const parts = /^(\[[^\]]*\]|[^:]*)(?::(\d*))?$/u.exec(one);
+    if (parts === null) throw invalid('must be a URL postgres://user:password@host:port/database');
+    const [, host = '', port = ''] = parts;
+    return { host: host.replace(/^\[|\]$/g, ''), port };
+  });
+  const listOf = (key: 'host' | 'port') => hosts.map((one) => one[key]).join(',');
   const values = new Map<string, string>();
-  const given = { user, password, host: host.replace(/^\[|\]$/g, ''), port, dbname: database };
+  const given = { user, password, host: listOf('host'), port: listOf('port'), dbname: database };
   for (const [key, value] of Object.entries(given)) {
     if (value !== undefined && value !== '') values.set(key, decodePercent(key, value));
   }
@@ -176,6 +201,8 @@ const sessionSettings: ReadonlySet<string> = new Set(['search_path', 'role', 'ti
 
 const knownKeys: ReadonlySet<string> = new Set([
   ...['host', 'port', 'user', 'password', 'dbname', 'passfile', 'connect_timeout', 'options'],
+  // Only one host is the primary, so `load_balance_hosts` has no effect.
+  ...['target_session_attrs', 'load_balance_hosts'],
   ...['sslmode', 'sslrootcert', 'sslcert', 'sslkey', 'sslpassword'],
   ...['application_name', 'fallback_application_name', 'client_encoding'],
   // lib/pq keys that have no effect here, because parameters are always sent as text.

@@ -2,10 +2,11 @@ import { Pool, type Client, type PoolClient } from 'pg';
 import type { Clock } from '../../../common/clock/clock.ts';
 import type { Logger } from '../../../common/log/logger.ts';
 import type { Row } from '../rows.ts';
-import { clientClass, type TimeLimits } from './client.ts';
+import { clientClass, connectClient, type TimeLimits } from './client.ts';
 import { ConnectGate, pauseAfter } from './connect-gate.ts';
 import type { ConnectionSettings } from './connection-string.ts';
 import { DatabaseFailure, failureOf, unreachable } from './failures.ts';
+import { HostRing } from './host-ring.ts';
 import { lockStatement, type Lock } from './locks.ts';
 import { recordChanges, Transaction } from './transaction.ts';
 
@@ -33,6 +34,7 @@ export class Database {
   readonly #options: DatabaseOptions;
   readonly #pool: Pool;
   readonly #gate: ConnectGate;
+  readonly #hosts: HostRing;
   /** The session settings of new connections. */
   readonly #session: Record<string, string>;
   #timeline: string | undefined;
@@ -51,12 +53,13 @@ export class Database {
     const settings = { ...options.settings, session: this.#session };
     this.#options = { ...options, settings };
     this.#gate = new ConnectGate(options.clock);
+    this.#hosts = new HostRing(settings.hosts);
     this.#pool = new Pool({
       max: pool.maxOpen,
       maxLifetimeSeconds: Math.ceil(pool.maxLifetimeMs / 1000),
       idleTimeoutMillis: idleMs,
       connectionTimeoutMillis: settings.connectTimeoutMs ?? limits.connectMs,
-      Client: clientClass(settings, limits),
+      Client: clientClass(settings, limits, this.#hosts),
       verify: (client, done) => void this.#inspect(client).then(() => done(), done),
     });
     this.#pool.on('error', (error) => {
@@ -79,9 +82,19 @@ export class Database {
   }
 
   /** Returns an unconnected client outside the pool. The caller must close it. */
-  createClient(limits: Partial<TimeLimits> = {}): Client {
+  createClient(): Client {
+    const { settings, limits } = this.#options;
+    return new (clientClass(settings, limits, this.#hosts))();
+  }
+
+  /** Like `createClient`, but connects. Throws what `unreachable` returns. */
+  async connect(limits: Partial<TimeLimits> = {}): Promise<Client> {
     const { settings, limits: defaults } = this.#options;
-    return new (clientClass(settings, { ...defaults, ...limits }))();
+    try {
+      return await connectClient(settings, { ...defaults, ...limits }, this.#hosts);
+    } catch (error) {
+      throw unreachable(error);
+    }
   }
 
   /** Runs one reading statement; a lost connection is replaced once. */
@@ -160,7 +173,7 @@ export class Database {
     }
     let client: PoolClient;
     try {
-      client = await this.#pool.connect();
+      client = await this.#hosts.tryEach(() => this.#pool.connect());
     } catch (error) {
       if (this.#pool.totalCount < this.#options.pool.maxOpen) this.#gate.failed(error);
       throw unreachable(error);

@@ -3,7 +3,6 @@ import { silentLogger } from '../../../common/log/logger.ts';
 import { defaultLimits } from './client.ts';
 import { parseConnectionString } from './connection-string.ts';
 import { Database } from './database.ts';
-import { unreachable } from './failures.ts';
 import { followTakeover } from './takeover.ts';
 
 /**
@@ -23,9 +22,8 @@ export async function finishRestore(
     clock,
     log: silentLogger,
   });
-  const client = database.createClient();
+  const client = await database.connect();
   try {
-    await client.connect().catch((error: unknown) => Promise.reject(unreachable(error)));
     await followTakeover(client, database);
     return await database.write({ nowMs: clock.now() }, async (transaction) => {
       await transaction.run('INSERT INTO enrollment_restores VALUES ($1)', restoredAtMs);

@@ -9,7 +9,7 @@ import {
 import { apiServerSchema } from './api-server-schema.ts';
 import { longLimits } from './client.ts';
 import type { Database } from './database.ts';
-import { failureOf, unreachable } from './failures.ts';
+import { failureOf } from './failures.ts';
 import { historySchema } from './history-schema.ts';
 import { lockStatement } from './locks.ts';
 import { observationSchema } from './observation-schema.ts';
@@ -197,12 +197,7 @@ const minServerVersion = 14;
  * disabled and would be needed.
  */
 export async function migrate(database: Database, options: MigrationOptions): Promise<void> {
-  const client = database.createClient(longLimits);
-  try {
-    await client.connect();
-  } catch (error) {
-    throw unreachable(error);
-  }
+  const client = await database.connect(longLimits);
   try {
     await followTakeover(client, database);
     database.schemaOid = await checkServer(client);
@@ -219,7 +214,7 @@ export async function migrate(database: Database, options: MigrationOptions): Pr
 }
 
 /** Checks the server's version and encoding. Returns the OID of the schema in use. */
-async function checkServer(client: Client): Promise<number> {
+export async function checkServer(client: Client): Promise<number> {
   const { rows } = await client.query<Record<'version' | 'encoding' | 'schema', unknown>>(
     `SELECT current_setting('server_version_num')::int / 10000 AS version,
        current_setting('server_encoding') AS encoding,
@@ -238,7 +233,7 @@ async function checkServer(client: Client): Promise<number> {
   return Number(schema);
 }
 
-async function migrateLocked(client: Client, options: MigrationOptions): Promise<void> {
+export async function migrateLocked(client: Client, options: MigrationOptions): Promise<void> {
   const version = await storedVersion(client);
   checkSchemaVersion(version, schemaVersion, options.disabled);
   if (version === schemaVersion) return;

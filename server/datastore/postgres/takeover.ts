@@ -1,21 +1,22 @@
 import type { Client } from 'pg';
 import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
-import { agentColumns } from '../rows.ts';
+import { agentColumns, type Row } from '../rows.ts';
 import {
   inBatches,
   snapshotTables,
-  spireTableNames,
+  readTables,
   usedDatabase,
   type ShowProgress,
   type Snapshot,
   type SpireTables,
 } from '../takeover.ts';
 import { putBundle } from './bundles.ts';
-import { clientClass, defaultLimits, longLimits } from './client.ts';
+import { connectClient, defaultLimits, longLimits } from './client.ts';
 import { parseConnectionString } from './connection-string.ts';
 import type { Database } from './database.ts';
 import { insertEntries } from './entry-sql.ts';
 import { putRelationship } from './federation.ts';
+import { HostRing } from './host-ring.ts';
 import { keysOf } from './match-set.ts';
 import type { Transaction } from './transaction.ts';
 
@@ -23,21 +24,28 @@ import type { Transaction } from './transaction.ts';
 export function readSpireSchema(where: string, show: ShowProgress): Promise<SpireTables> {
   return withClient(where, "unable to read SPIRE's database", async (client) => {
     await client.query('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY');
-    const tables = [];
-    for (const name of spireTableNames) {
-      show(`Reading ${name}`);
-      tables.push([name, (await client.query(`SELECT * FROM ${name}`)).rows]);
-    }
-    return Object.fromEntries(tables) as SpireTables;
+    return readTables(async (sql) => (await client.query<Row>(sql)).rows, show);
   });
 }
 
 /** Creates the empty schema that a server uses from now on in place of SPIRE's. */
 export function createSchemaBesideSpire(where: string): Promise<void> {
   return withClient(where, "unable to create a schema beside SPIRE's", async (client) => {
-    const { name, exists } = await schemaBesideSpire(client);
-    if (!exists) await client.query(`CREATE SCHEMA ${name}`);
+    await enterSchemaBesideSpire(client, { create: true });
   });
+}
+
+/** Switches the client to the schema beside the configured one. Returns its quoted name, or undefined if there is none. */
+export async function enterSchemaBesideSpire(client: Client, { create }: { create: boolean }) {
+  const { rows } = await client.query<{ name: string; exists: boolean }>(
+    `SELECT name, to_regnamespace(name) IS NOT NULL AS exists
+     FROM quote_ident(left(current_schema(), 48) || '_sigil_takeover') AS name`,
+  );
+  const { name, exists } = rows[0] ?? { name: '', exists: false };
+  if (!exists && !create) return undefined;
+  if (!exists) await client.query(`CREATE SCHEMA ${name}`);
+  await client.query(`SET search_path = ${name}`);
+  return name;
 }
 
 /**
@@ -45,18 +53,8 @@ export function createSchemaBesideSpire(where: string): Promise<void> {
  * configured one. Does nothing if there is none.
  */
 export async function followTakeover(client: Client, database: Database): Promise<void> {
-  const { name, exists } = await schemaBesideSpire(client);
-  if (!exists) return;
-  await client.query(`SET search_path = ${name}`);
-  database.useSchemaBesideSpire(name);
-}
-
-async function schemaBesideSpire(client: Client): Promise<{ name: string; exists: boolean }> {
-  const { rows } = await client.query<{ name: string; exists: boolean }>(
-    `SELECT name, to_regnamespace(name) IS NOT NULL AS exists
-     FROM quote_ident(left(current_schema(), 48) || '_sigil_takeover') AS name`,
-  );
-  return rows[0] ?? { name: '', exists: false };
+  const name = await enterSchemaBesideSpire(client, { create: false });
+  if (name !== undefined) database.useSchemaBesideSpire(name);
 }
 
 /** Implements `TakeoverStore.replace`. */
@@ -104,19 +102,22 @@ async function insertAgents(transaction: Transaction, agents: Snapshot['agents']
   );
 }
 
-async function withClient<T>(
+/** Runs `work` on a connection of its own. Closing it rolls back an open transaction. */
+export async function withClient<T>(
   where: string,
   failure: string,
   work: (client: Client) => Promise<T>,
 ): Promise<T> {
+  const settings = parseConnectionString(where);
   const limits = { ...defaultLimits, ...longLimits };
-  const client = new (clientClass(parseConnectionString(where), limits))();
+  let client: Client | undefined;
   try {
-    await client.connect();
+    client = await connectClient(settings, limits, new HostRing(settings.hosts));
     return await work(client);
   } catch (cause) {
+    if (cause instanceof SpiffeError) throw cause;
     throw new SpiffeError('STORAGE_FAILED', failure, { cause });
   } finally {
-    await client.end().catch(() => undefined);
+    await client?.end().catch(() => undefined);
   }
 }

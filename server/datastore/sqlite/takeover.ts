@@ -1,10 +1,13 @@
-import { closeSync, openSync, statSync } from 'node:fs';
+import { closeSync, existsSync, openSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
+import { checkWritable } from '../../../common/files/make-folder.ts';
 import { agentColumns } from '../rows.ts';
 import {
   inBatches,
   snapshotTables,
-  spireTableNames,
+  readTables,
   usedDatabase,
   type ShowProgress,
   type Snapshot,
@@ -14,29 +17,43 @@ import type { SqliteAgents } from './agents.ts';
 import type { SqliteBundles } from './bundles.ts';
 import type { SqliteChanges } from './changes.ts';
 import { failed, type Connection } from './connection.ts';
-import { besideSpirePathOf } from './database-path.ts';
+import { besideSpirePathOf, followTakeover } from './database-path.ts';
 import type { SqliteEntries } from './entries.ts';
 import type { SqliteFederation } from './federation.ts';
 
 /** Reads SPIRE's database in one read-only transaction. SPIRE may be running. Throws STORAGE_FAILED. */
-export function readSpireFile(path: string, show: ShowProgress): SpireTables {
+export async function readSpireFile(path: string, show: ShowProgress): Promise<SpireTables> {
   let db: DatabaseSync | undefined;
   try {
     // SQLite reports a missing file as it does a lack of permission.
     statSync(path);
     // An entry's expiry may exceed 2^53.
-    db = new DatabaseSync(path, { readOnly: true, timeout: 5000, readBigInts: true });
+    const opened = new DatabaseSync(path, { readOnly: true, timeout: 5000, readBigInts: true });
+    db = opened;
     db.exec('BEGIN');
-    const tables = [];
-    for (const name of spireTableNames) {
-      show(`Reading ${name}`);
-      tables.push([name, db.prepare(`SELECT * FROM ${name}`).all()]);
-    }
-    return Object.fromEntries(tables) as SpireTables;
+    return await readTables((sql) => opened.prepare(sql).all(), show);
   } catch (cause) {
+    if (cause instanceof SpiffeError) throw cause;
     throw failed(`unable to read ${JSON.stringify(path)} as SPIRE's database`, cause);
   } finally {
     db?.close();
+  }
+}
+
+/** Throws what a takeover into this file would throw, and changes nothing. */
+export function checkTargetFile(configured: string, isBesideSpire: boolean): void {
+  const path = isBesideSpire ? besideSpirePathOf(configured) : followTakeover(configured);
+  for (const one of [path, dirname(path)]) checkWritable(one);
+  if (!existsSync(path) || statSync(path).size === 0) return;
+  const db = new DatabaseSync(path, { readOnly: true, timeout: 5000 });
+  try {
+    const has = (sql: string) => db.prepare(sql).get() !== undefined;
+    const isUsed =
+      has(`SELECT 1 FROM sqlite_schema WHERE name = 'changes'`) &&
+      has(`SELECT 1 FROM sqlite_sequence WHERE name = 'changes' AND seq > 0`);
+    if (isUsed) throw usedDatabase(`the database ${JSON.stringify(path)}`);
+  } finally {
+    db.close();
   }
 }
 

@@ -12,6 +12,7 @@ const invalidConfigs: readonly [string, object, string, RegExp][] = [
   ['an unknown type', { database_type: 'oracle' }, 'database_type', /use "sqlite3" or "postgres"/],
   ['mysql', { database_type: 'mysql' }, 'database_type', /there is no MySQL datastore/],
   ['aws_postgres', { database_type: 'aws_postgres' }, 'database_type', /AWS IAM/],
+  ['the block aws_postgres', { database_type: { aws_postgres: {} } }, 'database_type', /AWS IAM/],
   ['a replica', { ro_connection_string: 'host=replica' }, 'ro_connection_string', /may be behind/],
   [
     'a wrong mode of TLS',

@@ -7,6 +7,7 @@ import type { Clock } from '../../../../common/clock/clock.ts';
 import { durationSchema } from '../../../../common/config/schema.ts';
 import { messageOf } from '../../../../common/errors/spiffe-error.ts';
 import { silentLogger, type Logger } from '../../../../common/log/logger.ts';
+import { databaseTypeSchema } from '../../../datastore/database-type.ts';
 import type { Datastore } from '../../../datastore/datastore.ts';
 import { parseConnectionString } from '../../../datastore/postgres/connection-string.ts';
 import { openSqliteDatastore } from '../../../datastore/sqlite/sqlite-datastore.ts';
@@ -18,14 +19,17 @@ interface SqlHost {
   readonly log?: Logger;
 }
 
+const noMysql =
+  'there is no MySQL datastore; use "sqlite3" or "postgres", and copy SPIRE\'s data with "sigil-server takeover -spireConfig"';
+
 const refusedTypes: Readonly<Record<string, string>> = {
-  mysql: 'there is no MySQL datastore; use "postgres" when several servers share a database',
-  aws_mysql: 'there is no MySQL datastore; use "postgres" when several servers share a database',
+  mysql: noMysql,
+  aws_mysql: noMysql,
   aws_postgres:
     'AWS IAM authentication is not implemented; use "postgres" with a passfile that you renew',
 };
 
-const databaseType = z.string().superRefine((type, context) => {
+const databaseType = databaseTypeSchema.superRefine((type, context) => {
   if (type === 'sqlite3' || type === 'postgres') return;
   const reason = refusedTypes[type] ?? 'use "sqlite3" or "postgres"';
   const message = `database type ${JSON.stringify(type)} is not supported: ${reason}`;
