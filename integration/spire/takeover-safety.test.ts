@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { Connection } from '../../server/datastore/sqlite/connection.ts';
+import { originMarkId } from '../../server/datastore/takeover.ts';
 import { withPostgres } from '../../testkit/database/postgres.ts';
 import { startAgent } from '../harness/agent.ts';
 import { eventually, when } from '../harness/poll.ts';
@@ -217,6 +219,21 @@ test('a takeover names the cause for an old SPIRE, AWS IAM and a database in mem
     await setup.sql('DROP TABLE ca_journals');
     await setup.sql('UPDATE migrations SET version = 22');
     assert.match((await setup.takeover()).stderr, /schema version 22.*upgrade SPIRE first/);
+  }));
+
+test('a server warns and starts on a copy without an origin, as earlier releases made it', () =>
+  inWorkspace(async (workspace) => {
+    const setup = await startSpire(workspace, undefined);
+    await setup.spire.process.stop();
+    await setup.takeover();
+    const copy = new Connection(`${setup.spire.dataDir}/datastore.sqlite3.sigil`);
+    assert.equal(
+      copy.run('DELETE FROM ca_journals WHERE active_authority_id = ?', originMarkId),
+      1,
+    );
+    copy.close();
+    await setup.sigil.start();
+    await setup.sigil.process.printed(/An earlier release made this copy/);
   }));
 
 test('the dry run warns of a unit with MemoryDenyWriteExecute', () =>
