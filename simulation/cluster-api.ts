@@ -80,7 +80,7 @@ export class ClusterApi {
         }
       },
       post: (path) => admit(path),
-      mergePatch: (path) => admit(path),
+      mergePatch: (path, ...rest) => admit(path).then(() => objects.mergePatch(path, ...rest)),
     };
   }
 }

@@ -3,19 +3,11 @@ import { Groups } from '../server/cluster/groups.ts';
 import { meshPod, meshService } from '../testkit/mesh/mesh-world.ts';
 import { objectOf, putAll, type TestObject } from '../testkit/server/registrar.ts';
 import type { ClusterApi } from './cluster-api.ts';
-import { trustDomain } from './database.ts';
+import { accounts, idOf, namespaces, plaintext, podAddresses, serviceAddresses } from './names.ts';
 import type { Operator } from './operator.ts';
+import { Policies } from './policies.ts';
 import type { Timeline } from './timeline.ts';
 import type { Workload } from './workload.ts';
-
-export const namespaces = ['shop', 'bank'] as const;
-/** Each namespace has both, so only the namespace tells two identities apart. */
-const accounts = ['blue', 'green'] as const;
-/** There are few addresses, so that each has many owners in turn. */
-export const podAddresses = [1, 2, 3, 4, 5, 6].map((host) => `10.1.0.${host}`);
-export const serviceAddresses = [1, 2, 3].map((host) => `10.96.0.${host}`);
-/** Stands for the peers of an address that takes no mTLS. */
-export const plaintext = 'plaintext';
 
 export interface Pod {
   readonly namespace: string;
@@ -44,6 +36,7 @@ type StoredPod = Pod & { readonly key: string; readonly object: TestObject };
  */
 export class Cluster {
   readonly api: ClusterApi;
+  readonly policies: Policies;
   /** Each runs one pod after another. */
   readonly workloads: readonly Workload[];
   readonly #world: Environment;
@@ -59,6 +52,7 @@ export class Cluster {
 
   constructor(world: Environment, api: ClusterApi, workloads: readonly Workload[]) {
     this.api = api;
+    this.policies = new Policies(world, api);
     this.workloads = workloads;
     this.#world = world;
     for (const { node } of workloads) this.#put(objectOf('Node', node.name));
@@ -113,7 +107,7 @@ export class Cluster {
     this.#put(object);
     workload.replacePod({ ...pod, container: 'app' });
     const grants = [undefined, grantOf(pod)];
-    this.#world.operator.expect(workload, this.#isRegistered(pod) ? grants : grants.reverse());
+    this.#world.operator.expect(workload, this.isRegistered(pod) ? grants : grants.reverse());
     if (current === undefined) return;
     this.#former = { ...current, departure };
     const { metadata } = current.object;
@@ -134,6 +128,10 @@ export class Cluster {
     this.#put(meshService(`${namespace}/web`, free, { ports: [{ port: 8080 }] }));
   }
 
+  isRegistered({ namespace = '' }: { readonly namespace?: string }): boolean {
+    return !this.#unregistered.has(namespace);
+  }
+
   /** Sets the label `sigil/register` of a namespace. */
   setRegistered(namespace: string, isRegistered: boolean): void {
     const { operator } = this.#world;
@@ -150,7 +148,7 @@ export class Cluster {
   /** Returns the sorted SPIFFE IDs of the service accounts that have a pod on a node. */
   identitiesOn(node: Workload['node']): readonly string[] {
     const pods = this.#livePods.filter(({ object }) => object.spec?.['nodeName'] === node.name);
-    return idsOf(pods.filter((pod) => this.#isRegistered(pod)));
+    return idsOf(pods.filter((pod) => this.isRegistered(pod)));
   }
 
   /** Returns the sorted SPIFFE IDs that may answer at an address now, or only `plaintext`. */
@@ -158,7 +156,7 @@ export class Cluster {
     const pods = this.#podsAt(address);
     const takesMtls =
       pods.some(({ mode }) => mode === 'strict') || pods.every(({ mode }) => mode !== 'none');
-    const ids = idsOf(pods.filter((pod) => pod.mode !== 'none' && this.#isRegistered(pod)));
+    const ids = idsOf(pods.filter((pod) => pod.mode !== 'none' && this.isRegistered(pod)));
     return takesMtls && ids.length > 0 ? ids : [plaintext];
   }
 
@@ -175,7 +173,8 @@ export class Cluster {
   }
 
   /** Call it when the world has passed a recovery check. */
-  forgetOldPeers(): void {
+  forgetOldStates(): void {
+    this.policies.forgetOldPolicies();
     this.#recent = { peers: new Groups(), services: new Groups() };
     this.#remember();
   }
@@ -191,10 +190,6 @@ export class Cluster {
     return owner === undefined
       ? this.#livePods.filter((pod) => pod.address === address).slice(0, 1)
       : this.#livePods.filter(({ app, namespace }) => namespace === owner && app === 'web');
-  }
-
-  #isRegistered({ namespace }: Pod): boolean {
-    return !this.#unregistered.has(namespace);
   }
 
   #put(object: TestObject): void {
@@ -219,12 +214,8 @@ export class Cluster {
   }
 }
 
-function grantOf({ account, namespace }: Pod) {
-  return { path: `/ns/${namespace}/sa/${account}`, dnsNames: [], federates: false };
-}
-
-function idOf(pod: Pod): string {
-  return `spiffe://${trustDomain}${grantOf(pod).path}`;
+function grantOf(pod: Pod) {
+  return { path: new URL(idOf(pod)).pathname, dnsNames: [], federates: false };
 }
 
 function idsOf(pods: readonly Pod[]): string[] {

@@ -51,9 +51,15 @@ export function chainsTo(
 export function readToken(token: string) {
   const [header = '', payload = '', signature = ''] = token.split('.');
   const json = (part: string): unknown => JSON.parse(Buffer.from(part, 'base64url').toString());
-  const { exp, iat, sub } = json(payload) as { exp: number; iat: number; sub: string };
+  const { aud, exp, iat, sub } = json(payload) as {
+    aud: string | string[];
+    exp: number;
+    iat: number;
+    sub: string;
+  };
   return {
     spiffeId: sub,
+    audience: [aud].flat(),
     notBeforeMs: iat * 1000,
     notAfterMs: exp * 1000,
     isSignedBy: ({ keyId, publicKeyDer }: JwtAuthority) =>

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { hasCode, messageOf } from '../common/errors/spiffe-error.ts';
 import { trustDomain, type Database } from './database.ts';
 import type { Machine } from './machine.ts';
@@ -26,8 +27,6 @@ const skewMs = 6 * minuteMs;
 
 /** Checks the invariants that must hold at every moment, whatever fails. */
 export class InvariantChecker implements WorkloadObserver {
-  /** The newest token of each workload. */
-  readonly tokens = new Map<Workload, string>();
   readonly #truth: GroundTruth;
 
   constructor(truth: GroundTruth) {
@@ -44,14 +43,17 @@ export class InvariantChecker implements WorkloadObserver {
       this.#truth.timeline.violate(`${workload.name} got an X509-SVID ${violation}`);
   }
 
-  token(workload: Workload, spiffeId: string, token: string): void {
+  token(workload: Workload, spiffeId: string, token: string, audience: readonly string[]): void {
     const claims = readToken(token);
-    this.tokens.set(workload, token);
+    const isForAudience = isDeepStrictEqual(new Set(claims.audience), new Set(audience));
     // Within the skew that it tolerates, the agent cannot tell whose clock is wrong.
     const lateMs = this.#truth.servers.every(({ hasAccurateClock }) => hasAccurateClock)
       ? 0
       : skewMs;
     const violation =
+      (isForAudience
+        ? undefined
+        : `for the audience ${JSON.stringify(claims.audience)}, unasked`) ??
       this.#nameViolation(workload, claims.spiffeId, spiffeId) ??
       this.#dateViolation(workload.node, claims, lateMs);
     if (violation !== undefined)
@@ -60,7 +62,8 @@ export class InvariantChecker implements WorkloadObserver {
 
   refused(workload: Workload, error: unknown): void {
     const { operator, timeline } = this.#truth;
-    const isEntitled = !operator.recentGrants(workload).includes(undefined);
+    const isEntitled =
+      !operator.recentGrants(workload).includes(undefined) && !operator.wasRemoved(workload.node);
     if (error instanceof RemovedTooEarly || (isEntitled && hasCode(error, 'PERMISSION_DENIED'))) {
       timeline.violate(`${workload.name} was refused for good: ${messageOf(error)}`);
     }

@@ -28,7 +28,7 @@ export class ApiServer {
     return this.#isDown ? Promise.reject(refused()) : Promise.resolve(value);
   }
 
-  announce(kubelet: Kubelet, type: 'ADDED' | 'DELETED', object: unknown): void {
+  announce(kubelet: Kubelet, type: 'ADDED' | 'MODIFIED' | 'DELETED', object: unknown): void {
     this.#watches.get(kubelet)?.push({ type, object });
   }
 
@@ -49,13 +49,15 @@ export interface PodFacts {
   readonly namespace: string;
   readonly account: string;
   readonly container: string;
+  /** The value of its label `app`. */
+  readonly app?: string;
 }
 
 /** The kubelet of one node. */
 export class Kubelet {
   isDown = false;
   readonly #api: ApiServer;
-  readonly #pods = new Map<number, object>();
+  readonly #pods = new Map<number, { readonly metadata: { labels: object } }>();
   #started = 0;
 
   constructor(api: ApiServer) {
@@ -67,19 +69,26 @@ export class Kubelet {
   }
 
   /** Starts a pod whose process has this PID, replacing the pod that had it. */
-  run(pid: number, { account, container: name, namespace }: PodFacts): void {
+  run(pid: number, { account, app, container: name, namespace }: PodFacts): void {
     const serial = String(++this.#started).padStart(12, '0');
     const [uid, container] = [`00000000-0000-4000-a000-${serial}`, serial.padStart(64, 'c')];
     putFile(`${pid}/stat`, `${pid} (app) S ${'0 '.repeat(18)}${this.#started} 0\n`);
     putFile(`${pid}/cgroup`, `0::/kubepods/pod${uid}/${container}\n`);
     const pod = {
-      metadata: { uid, name: account, namespace },
+      metadata: { uid, name: account, namespace, labels: app === undefined ? {} : { app } },
       spec: { serviceAccountName: account },
       status: { containerStatuses: [{ name, containerID: `containerd://${container}` }] },
     };
     if (this.#pods.has(pid)) this.#api.announce(this, 'DELETED', this.#pods.get(pid));
     this.#pods.set(pid, pod);
     this.#api.announce(this, 'ADDED', pod);
+  }
+
+  relabel(pid: number, app: string): void {
+    const pod = this.#pods.get(pid);
+    if (pod === undefined) return;
+    pod.metadata.labels = { app };
+    this.#api.announce(this, 'MODIFIED', pod);
   }
 
   /**

@@ -32,6 +32,10 @@ export class Operator {
   readonly #history = new Map<Workload, (Grant | undefined)[]>();
   /** Entries that exist, as they were last written. */
   readonly #entries = new Map<Workload, Entry>();
+  /** The agents that must serve nothing until the operator admits them again. */
+  readonly barred = new Set<SimAgent>();
+  /** The agents that were banned or evicted since the last passed recovery check. */
+  readonly #removed = new Set<SimAgent>();
   readonly #scheduler: Scheduler;
   readonly #pickServer: () => SimServer;
 
@@ -56,6 +60,7 @@ export class Operator {
 
   forgetOldGrants(): void {
     for (const grants of this.#history.values()) grants.splice(0, grants.length - 1);
+    this.#removed.clear();
   }
 
   /** Creates or updates the entry of a workload. */
@@ -94,6 +99,25 @@ export class Operator {
     else this.#entries.set(workload, entry);
   }
 
+  wasRemoved(agent: SimAgent): boolean {
+    return this.#removed.has(agent);
+  }
+
+  /** Bans or evicts an agent. An eviction lifts a ban, and bars only an agent that cannot attest again. */
+  async remove(agent: SimAgent, how: 'banned' | 'evicted'): Promise<void> {
+    const { isReattestable, joinToken, name } = agent;
+    const path = `/spire/agent/${isReattestable ? `sim/${name}` : `join_token/${joinToken}`}`;
+    const method = how === 'banned' ? agentService.BanAgent : agentService.DeleteAgent;
+    this.#removed.add(agent);
+    await this.call(method, { id: { trust_domain: trustDomain, path } });
+    this.barred[how === 'banned' || !isReattestable ? 'add' : 'delete'](agent);
+  }
+
+  /** Lets a barred agent in again, with as little help as it should need. */
+  readmit(agent: SimAgent): Promise<void> {
+    return agent.isReattestable ? this.remove(agent, 'evicted') : this.admit(agent);
+  }
+
   /** Starts an agent on an empty disk, with a join token if it needs one. */
   async admit(agent: SimAgent): Promise<void> {
     agent.kill();
@@ -101,6 +125,7 @@ export class Operator {
     if (!agent.isReattestable) {
       const request = { ttl: 3600, agent_id: parentOf(agent) };
       agent.joinToken = (await this.call(agentService.CreateJoinToken, request)).value;
+      this.barred.delete(agent);
     }
     agent.start();
   }

@@ -18,7 +18,11 @@ const searches: Record<string, [kinds: string, seed: number, violation: RegExp]>
   taintDuringSigningIsMissed: ['x509AuthorityIsReplaced', 1, /of a tainted/],
   failedKeyStopsMinting: ['keysCannotBeMade', 1, /expired although/],
   futureSvidIsServed: ['clockJumps,entryChangesWhileSigned', 10, /from the future/],
-  wrongOwnBundleIsBelieved: ['bundlesAreWrong', 1, /foreign root|empty bundle|is not served/],
+  wrongOwnBundleIsBelieved: [
+    'bundlesAreWrong',
+    1,
+    /foreign root|empty bundle|of other\.test|is not served/,
+  ],
   wrongPartnerBundleIsBelieved: [
     'bundlesAreWrong,entryChangesWhileSigned',
     1,
@@ -39,11 +43,23 @@ const searches: Record<string, [kinds: string, seed: number, violation: RegExp]>
   recreatedEntryIsHeldBack: ['entryIsCreatedAgain', 1, /identity of a deleted entry/],
   agentGetsEntriesOfAllNodes: ['entryIsDeleted', 1, /not its name|unasked/],
   completedPodEntitlesNode: ['podsChange', 1, /holds .* but its pods are/],
-  incompleteViewIsUsed: ['watchesFail', 1, /falls back to plaintext/],
+  incompleteViewIsUsed: ['watchesFail', 1, /falls back to plaintext|refused for good/],
   listMissesDeletions: ['watchesFail', 3, /but its pods are|did not own|has .* at .*, not/],
   emptyTableIsServed: ['watchesFail', 1, /falls back to plaintext/],
   strictPodIsCalledInPlaintext: ['podsChange', 1, /has plaintext at 10\.96/],
   newOwnerInheritsPeers: ['serviceLosesItsPods', 1, /at its former address/],
+  tokenIsKeptForAnyAudience: ['podIsReplaced', 1, /for the audience/],
+  audiencesShareOneRequest: ['podIsReplaced', 1, /for the audience/],
+  banIsNotChecked: ['agentIsRemoved', 1, /banned or evicted, but is active/],
+  withdrawnAgentKeepsStreams: ['agentIsRemoved', 1, /still serves the stream/],
+  evictedAgentStaysOut: ['agentIsRemoved', 1, /but is active|gets no token|is not active/],
+  leafIsServedBeforeItsRoot: ['x509AuthorityIsReplaced', 1, /its bundle does not verify/],
+  unknownPoliciesAllowAll: ['watchesFail', 1, /which no policy allowed/],
+  changedPolicyStaysCached: ['policiesChange', 1, /which is (denied|allowed)/],
+  grantIsPrefixOfOtherPort: ['policiesChange', 1, /accepts a connection .* on port 8080/],
+  pathPrefixSplitsSegment: ['policiesChange', 1, /accepts \w+ \/ab /],
+  deniedConnectionStaysOpen: ['policiesChange', 1, /open, which is denied/],
+  sidecarKeepsFirstLabels: ['policiesChange', 1, /which is (denied|allowed)|no policy allowed/],
 };
 
 for (const name of Object.keys(relapses)) {

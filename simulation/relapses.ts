@@ -10,8 +10,8 @@ const sync = 'agent/manager/sync.ts';
 const tokens = 'agent/manager/jwt-svids.ts';
 
 /**
- * Known bugs as edits to today's source: bugs that the programs once had, or that the simulation
- * once missed. The simulation must find each one. A miss shows a gap in its world or its checks.
+ * Known bugs as edits to today's source: bugs that the programs once had, or that were planted
+ * to test a part of the simulation. The simulation must find each one. A miss shows a gap in its world or its checks.
  */
 export const relapses: Readonly<Record<string, readonly Edit[]>> = {
   failedAttestorIsBelieved: [
@@ -90,6 +90,34 @@ export const relapses: Readonly<Record<string, readonly Edit[]>> = {
   emptyTableIsServed: [['mesh/destinations/table.ts', "toString(36) : ''", "toString(36) : '0'"]],
   strictPodIsCalledInPlaintext: [['server/mesh/model/routes.ts', ' && !isEnforced', '']],
   newOwnerInheritsPeers: [['server/mesh/model/table-builder.ts', '!hasNewOwner &&', '']],
+  tokenIsKeptForAnyAudience: [[tokens, '...[...new Set(audience)].sort()', 'audience[0]']],
+  audiencesShareOneRequest: [[tokens, 'keyOf(entry.spiffeId, audience)]', 'entry.spiffeId]']],
+  banIsNotChecked: [
+    ['server/attestation/agents.ts', 'known?.serialNumber === svid.serialNumber &&', 'known &&'],
+  ],
+  withdrawnAgentKeepsStreams: [['agent/serving.ts', 'listener(this.reason())', 'void listener']],
+  evictedAgentStaysOut: [['agent/svid/denial.ts', "    'AGENT_NOT_ATTESTED',\n", '']],
+  leafIsServedBeforeItsRoot: [
+    [
+      'agent/manager/entry-svids.ts',
+      "{ kind: 'authority_unknown', svid }",
+      "{ kind: 'verified', svid }",
+    ],
+  ],
+  unknownPoliciesAllowAll: [
+    ['server/mesh/cluster-mesh.ts', 'this.#policyWatch.checkComplete()', ''],
+  ],
+  changedPolicyStaysCached: [
+    ['server/mesh/policy/policy-set.ts', 'this.#lists.delete(namespace);', ''],
+  ],
+  grantIsPrefixOfOtherPort: [['mesh/policy/grants.ts', '`${port};`', '`${port}`']],
+  pathPrefixSplitsSegment: [
+    ['mesh/sidecar/request-policy.ts', '{ prefix: `${prefix}/` }', '{ prefix }'],
+  ],
+  deniedConnectionStaysOpen: [
+    ['mesh/policy/grant-chains.ts', 'isCallerDenied || mustClose(chain)', 'isCallerDenied'],
+  ],
+  sidecarKeepsFirstLabels: [['agent/mesh/sidecar-pod.ts', '(labels = readLabels())', 'labels']],
 };
 
 /** Patches the modules as they load, so call it before importing them. No file is written. */

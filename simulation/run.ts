@@ -13,6 +13,7 @@ import { connectionDisturbances } from './disturbances/connections.ts';
 import type { Disturbance, Incident } from './disturbances/disturbance.ts';
 import { machineDisturbances } from './disturbances/machines.ts';
 import { hourMs, minuteMs, recoveryMs } from './time.ts';
+import { audiences } from './workload.ts';
 import { World } from './world.ts';
 
 interface RunOptions {
@@ -47,7 +48,7 @@ const general = { ...machineDisturbances, ...connectionDisturbances, ...commandD
 export const disturbances = { ...general, ...clusterDisturbances };
 
 /** In a world with a cluster, about half of the draws concern the cluster, and nothing lasts for days. */
-const withCluster = [general, ...Array.from({ length: 5 }, () => clusterDisturbances)]
+const withCluster = [general, ...Array.from({ length: 4 }, () => clusterDisturbances)]
   .flatMap((some) => Object.values(some))
   .filter((kind) => kind !== disturbances['nodeSleeps']);
 
@@ -66,7 +67,7 @@ export async function simulate({
 }: RunOptions): Promise<Outcome> {
   seedRandomness(seed);
   const world = new World(seed, hasCluster, print);
-  const { timeline, scheduler } = world;
+  const { operator, timeline, scheduler } = world;
   const rescues: string[] = [];
   scheduler.isExact = isExact;
   await world.begin();
@@ -77,6 +78,7 @@ export async function simulate({
     if (incidents.some(({ blocksRenewal }) => blocksRenewal))
       rescues.push(...(await rescue(world)));
     await requireRecovered(world);
+    if (operator.barred.size > 0) rescues.push(...(await readmit(world)));
     for (const { afterRecovery } of incidents) {
       if (afterRecovery === undefined) continue;
       timeline.record('the operator finishes what was begun');
@@ -111,7 +113,7 @@ async function disturb(world: World, all: readonly Disturbance[]): Promise<reado
     incidents.push(incident);
     lasting.splice(world.random(lasting.length + 1), 0, incident);
     await advanceAndCheck(world, world.random(world.pick(scalesMs)), incidents);
-    void world.pick(world.workloads).fetchToken();
+    void world.pick(world.workloads).fetchToken(world.pick(audiences));
     if (world.random(4) === 0) lasting.pop()?.end?.();
   }
   for (const { end } of lasting) end?.();
@@ -147,14 +149,28 @@ async function rescue(world: World): Promise<readonly string[]> {
   return reasons;
 }
 
+/** Bans and evictions last through one recovery check. Their agents must then recover too. */
+async function readmit(world: World): Promise<readonly string[]> {
+  for (const agent of world.operator.barred) {
+    world.timeline.record(`${agent.name} is admitted again`);
+    await world.operator.readmit(agent);
+  }
+  await world.scheduler.advance(recoveryMs);
+  const reasons = await rescue(world);
+  await requireRecovered(world);
+  return reasons;
+}
+
 async function requireRecovered(world: World): Promise<void> {
   const { operator, timeline } = world;
   const violation = await inspect(world);
   if (violation !== undefined) timeline.violate(violation);
-  if (timeline.violation !== undefined) return;
+  // A barred agent still has to catch up with what happened.
+  if (timeline.violation !== undefined || operator.barred.size > 0) return;
   timeline.lines = [];
   operator.forgetOldGrants();
-  world.cluster?.forgetOldPeers();
+  world.cluster?.forgetOldStates();
+  for (const sidecar of world.sidecars) sidecar.recentTargets = [sidecar.target];
 }
 
 /**

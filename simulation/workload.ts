@@ -10,9 +10,12 @@ import { bundlesOf, clients, type Credentials } from './workload-clients.ts';
 /** Observes every response that a workload receives. */
 export interface WorkloadObserver {
   received(workload: Workload, credentials: Credentials): void;
-  token(workload: Workload, spiffeId: string, token: string): void;
+  token(workload: Workload, spiffeId: string, token: string, audience: readonly string[]): void;
   refused(workload: Workload, error: unknown): void;
 }
+
+/** What workloads ask tokens for. A careless key of a cache confuses some of these. */
+export const audiences = [['peer'], ['db'], ['peer', 'db'], ['db,peer'], ['Peer']] as const;
 
 /** A pod that watches its identity over one stream, and reopens the stream when it ends. */
 export class Workload {
@@ -35,12 +38,11 @@ export class Workload {
     node: SimAgent,
     scheduler: Scheduler,
     observer: WorkloadObserver,
-    container = 'app',
   ) {
     this.name = name;
     this.node = node;
     // All workloads share the namespace, and web1 has every selector of web2: only the parents of their entries differ.
-    this.#pod = { namespace: 'apps', account: name.replace(/\d+$/, ''), container };
+    this.#pod = { namespace: 'apps', account: name.replace(/\d+$/, ''), container: 'app' };
     this.selectors = [
       { type: 'k8s', value: 'ns:apps' },
       { type: 'k8s', value: `sa:${this.#pod.account}` },
@@ -51,6 +53,11 @@ export class Workload {
     this.#observer = observer;
     node.onDisconnect.add(() => this.#closeAll());
     node.kubelet.run(pid, this.#pod);
+  }
+
+  /** True if its current stream has had a response. */
+  get isServed(): boolean {
+    return this.credentials !== undefined && this.lastError === undefined;
   }
 
   /** Watches the identity forever. */
@@ -72,12 +79,17 @@ export class Workload {
     }
   }
 
-  /** Fetches a JWT-SVID. Resolves to the error on failure. */
-  fetchToken(): Promise<unknown> {
-    return this.#connected(async (connection) => {
-      const { svids } = await connection.call(workloadService.FetchJWTSVID, { audience: ['peer'] });
-      for (const { spiffe_id: id, svid } of svids) this.#observer.token(this, id, svid);
+  /** Fetches a JWT-SVID. Never rejects. */
+  async fetchToken(
+    audience: readonly string[] = audiences[0],
+  ): Promise<{ readonly token: string | undefined; readonly error: unknown }> {
+    let token: string | undefined;
+    const error = await this.#connected(async (connection) => {
+      const { svids } = await connection.call(workloadService.FetchJWTSVID, { audience });
+      for (const { spiffe_id: id, svid } of svids) this.#observer.token(this, id, svid, audience);
+      token = svids[0]?.svid;
     });
+    return { token, error };
   }
 
   /**
@@ -99,6 +111,10 @@ export class Workload {
     this.credentials = undefined;
     this.#closeAll();
     this.node.kubelet.run(this.#pid, pod);
+  }
+
+  relabel(app: string): void {
+    this.node.kubelet.relabel(this.#pid, app);
   }
 
   #closeAll(): void {

@@ -1,10 +1,12 @@
 import { seededRandom } from '../testkit/random.ts';
+import { findWrongAcceptance } from './checks/policies.ts';
 import { InvariantChecker } from './invariant-checker.ts';
 import { ClusterApi } from './cluster-api.ts';
 import { Cluster } from './cluster.ts';
 import { Sidecar } from './sidecar.ts';
 import { Database } from './database.ts';
 import { ApiServer } from './kubernetes.ts';
+import { namespaces } from './names.ts';
 import { Network } from './network.ts';
 import { Operator } from './operator.ts';
 import { FederatedDomain } from './federated-domain.ts';
@@ -43,7 +45,7 @@ export class World {
   /** One for each node. Their entries never change. */
   readonly delegates: readonly Workload[];
   readonly cluster: Cluster | undefined;
-  /** One for each node of the cluster. */
+  /** One for each node of the cluster, each in another namespace. */
   readonly sidecars: readonly Sidecar[];
 
   constructor(seed: number, hasCluster: boolean, print?: (line: string) => void) {
@@ -77,14 +79,15 @@ export class World {
     );
     // The agent with a join token is no node of the cluster.
     const nodes = hasCluster ? this.agents.slice(1) : [];
-    const podOn = (node: SimAgent, name: string, pid: number, container?: string) =>
-      new Workload(name, pid, node, this.scheduler, this.checker, container);
+    const podOn = (node: SimAgent, name: string, pid: number) =>
+      new Workload(name, pid, node, this.scheduler, this.checker);
     const pods = [...nodes, ...nodes].map((node, at) => podOn(node, `pod${at + 1}`, 20 + at));
     // Its own random numbers keep a change in the servers' requests from changing the disturbances.
     const api = new ClusterApi(this.apiServer, this.scheduler, seededRandom(~seed));
     this.cluster = hasCluster ? new Cluster(this, api, pods) : undefined;
     this.sidecars = nodes.map(
-      (node, at) => new Sidecar(podOn(node, `sidecar${at + 2}`, 30 + at, 'sigil-proxy')),
+      (node, at) =>
+        new Sidecar(podOn(node, `sidecar${at + 2}`, 30 + at), namespaces[at] ?? '', this.scheduler),
     );
     for (const node of nodes) node.servesMesh = true;
     for (const machine of this.machines) machine.log = this.timeline.logOf(machine.name);
@@ -135,9 +138,12 @@ export class World {
       void workload.follow('Workload API');
     }
     for (const sidecar of this.sidecars) {
-      void sidecar.follow((address, peers) => {
-        const violation = cluster.findPeerViolation(address, peers);
+      const report = (violation: string | undefined) => {
         if (violation !== undefined) this.timeline.violate(`${sidecar.pod.name} ${violation}`);
+      };
+      void sidecar.follow({
+        peers: (address, peers) => report(cluster.findPeerViolation(address, peers)),
+        inbound: () => report(findWrongAcceptance(cluster, sidecar)),
       });
     }
   }

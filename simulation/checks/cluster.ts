@@ -1,5 +1,6 @@
 import { messageOf } from '../../common/errors/spiffe-error.ts';
-import { podAddresses, serviceAddresses, type Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster.ts';
+import { podAddresses, serviceAddresses } from '../names.ts';
 import type { Sidecar } from '../sidecar.ts';
 
 /** Checks the node of a sidecar after recovery: the identities that its agent holds, and its destinations. */

@@ -5,7 +5,9 @@ import { hasCode, messageOf } from '../../common/errors/spiffe-error.ts';
 import { trustDomain } from '../database.ts';
 import { federatedTrustDomain } from '../federated-domain.ts';
 import { findNodeViolation } from './cluster.ts';
-import type { Workload } from '../workload.ts';
+import { findPolicyViolation } from './policies.ts';
+import type { SimAgent } from '../sim-agent.ts';
+import { audiences, type Workload } from '../workload.ts';
 import type { World } from '../world.ts';
 import { chainsTo, leafOf, readToken, textOf } from '../independent-verifier.ts';
 
@@ -25,22 +27,30 @@ export async function inspect(world: World): Promise<string | undefined> {
   for (const { admin, name } of world.servers) {
     if (admin === undefined) return `${name} does not serve`;
   }
-  for (const { name, state } of world.agents) {
+  const { barred } = world.operator;
+  const isAdmitted = ({ node }: Workload) => !barred.has(node);
+  for (const agent of barred) {
+    const violation = await findBarredViolation(world, agent);
+    if (violation !== undefined) return `${agent.name} is banned or evicted, but ${violation}`;
+  }
+  for (const { name, state } of world.agents.filter((agent) => !barred.has(agent))) {
     if (state?.kind !== 'active') return `${name} is not active: ${messageOf(state?.error)}`;
   }
-  for (const workload of world.allWorkloads) {
+  for (const workload of world.allWorkloads.filter(isAdmitted)) {
     const violation =
       findCredentialsViolation(world, workload) ??
       (await findTokenViolation(world, workload)) ??
       (await findDelegationViolation(world, workload));
     if (violation !== undefined) return `${workload.name} ${violation}`;
   }
-  for (const delegate of world.delegates) {
+  for (const delegate of world.delegates.filter(isAdmitted)) {
     const violation = await findDelegateViolation(world, delegate);
     if (violation !== undefined) return `${delegate.name} ${violation}`;
   }
-  for (const sidecar of world.sidecars) {
-    const violation = world.cluster && findNodeViolation(world.cluster, sidecar);
+  for (const sidecar of world.sidecars.filter(({ pod }) => isAdmitted(pod))) {
+    const { cluster } = world;
+    const violation =
+      cluster && (findNodeViolation(cluster, sidecar) ?? findPolicyViolation(cluster, sidecar));
     if (violation !== undefined) return violation;
   }
   return idleViolation;
@@ -64,6 +74,7 @@ export function findLoss({ allWorkloads, operator, scheduler }: World): string |
 async function findIdleViolation({
   cluster,
   machines,
+  operator,
   servers,
   timeline,
   scheduler,
@@ -80,7 +91,21 @@ async function findIdleViolation({
   const programs = machines.length + (cluster ? programsPerCluster * servers.length : 0);
   if (events > maxEvents * programs) return `idle programs ran ${events} events in 30 s`;
   if (scheduler.pending > maxTimers * programs) return `${scheduler.pending} timers are set`;
-  return timeline.lastError;
+  // A barred agent logs each refusal.
+  return operator.barred.size > 0 ? undefined : timeline.lastError;
+}
+
+async function findBarredViolation(
+  { allWorkloads, scheduler }: World,
+  agent: SimAgent,
+): Promise<string | undefined> {
+  if (agent.state?.kind === 'active') return 'is active';
+  for (const workload of allWorkloads.filter(({ node }) => node === agent)) {
+    if (workload.isServed) return `still serves the stream of ${workload.name}`;
+    const { token } = await scheduler.until(workload.fetchToken());
+    if (token !== undefined) return `gives ${workload.name} a token`;
+  }
+  return undefined;
 }
 
 function findCredentialsViolation(
@@ -120,11 +145,18 @@ function findCredentialsViolation(
     : 'has an outdated bundle of the partner';
 }
 
-async function findTokenViolation(
-  { database, checker, operator, scheduler }: World,
+/** Asks for two audiences at once, so that the agent has both requests in flight. */
+async function findTokenViolation(world: World, workload: Workload): Promise<string | undefined> {
+  const fetching = [audiences[0], world.pick(audiences)].map((one) => workload.fetchToken(one));
+  const answers = await world.scheduler.until(Promise.all(fetching));
+  return answers.map((answer) => findAnswerViolation(world, workload, answer)).find(Boolean);
+}
+
+function findAnswerViolation(
+  { database, operator }: World,
   workload: Workload,
-): Promise<string | undefined> {
-  const error = await scheduler.until(workload.fetchToken());
+  { error, token = '' }: Awaited<ReturnType<Workload['fetchToken']>>,
+): string | undefined {
   if (operator.grantOf(workload) === undefined) {
     if (error === undefined) return 'gets a token without an entry';
     // Any other error means that the agent still has the entry, and only the server refused.
@@ -133,7 +165,7 @@ async function findTokenViolation(
       : `has no entry, yet is not denied: ${messageOf(error)}`;
   }
   if (error !== undefined) return `gets no token: ${messageOf(error)}`;
-  const { isSignedBy } = readToken(checker.tokens.get(workload) ?? '');
+  const { isSignedBy } = readToken(token);
   const isTrusted = database.bundle?.jwtAuthorities.some((key) => !key.tainted && isSignedBy(key));
   return isTrusted === true ? undefined : 'gets a token of a tainted or unknown key';
 }

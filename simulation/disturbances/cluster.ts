@@ -1,5 +1,8 @@
+import { meshPoliciesPath } from '../../mesh/policy/resource.ts';
 import { collections } from '../../server/cluster/kinds.ts';
-import { namespaces, plaintext, type Cluster, type Pod } from '../cluster.ts';
+import { findPolicyViolation } from '../checks/policies.ts';
+import type { Cluster, Pod } from '../cluster.ts';
+import { namespaces, plaintext } from '../names.ts';
 import { minuteMs } from '../time.ts';
 import type { World } from '../world.ts';
 import { degradation, type Disturbance } from './disturbance.ts';
@@ -8,6 +11,12 @@ type ClusterDisturbance = (world: World, cluster: Cluster) => ReturnType<Disturb
 
 const kinds: Record<string, ClusterDisturbance> = {
   podsChange: changePods,
+
+  /** The second half has a deadline, so it waits until nothing else is wrong. */
+  async policiesChange(world, cluster) {
+    await changePolicies(world, cluster);
+    return { afterRecovery: () => requirePromptEnforcement(world, cluster) };
+  },
 
   async serviceMoves(world, cluster) {
     for (let left = 1 + world.random(2); left > 0; left--) {
@@ -34,7 +43,7 @@ const kinds: Record<string, ClusterDisturbance> = {
     const servers = world.pick([world.servers, [world.pick(world.servers)]]);
     const names = servers.map(({ name }) => name);
     const { Namespace, Pod, Service } = collections;
-    const { path } = world.pick([{ path: '/' }, Namespace, Pod, Service]);
+    const path = world.pick(['/', Namespace.path, Pod.path, Service.path, meshPoliciesPath('')]);
     const fault = {
       mode: world.pick(['refuses', 'hangs']),
       affects: (server: string, url: string) => names.includes(server) && url.startsWith(path),
@@ -42,6 +51,7 @@ const kinds: Record<string, ClusterDisturbance> = {
     const text = `the API server ${fault.mode} at ${path} for ${names.join(', ')}`;
     const incident = degradation(world, text, (isOn) => cluster.api.setFault(fault, isOn));
     await changePods(world, cluster);
+    await changePolicies(world, cluster);
     cluster.api.objects.compact();
     if (world.random(2) === 0) return incident;
     // A restarted server has seen nothing of what it cannot list, and a restarted agent has no table.
@@ -74,6 +84,34 @@ async function changePods(world: World, cluster: Cluster): Promise<undefined> {
     const { address = '' } = cluster.podOf(workload) ?? {};
     cluster.startPod(workload, world.pick([{}, { address }]));
     await world.scheduler.advance(world.pick([0, 1_000, 20_000]));
+  }
+}
+
+async function changePolicies(world: World, cluster: Cluster): Promise<void> {
+  for (let left = 1 + world.random(4); left > 0; left--) {
+    changeAccess(world, cluster);
+    await world.scheduler.advance(world.pick([0, 1_000, 20_000]));
+  }
+}
+
+/** Changes a policy, or the label by which policies select a sidecar's pod. */
+function changeAccess(world: World, cluster: Cluster): void {
+  if (world.random(4) > 0) return cluster.policies.change();
+  const sidecar = world.pick(world.sidecars);
+  const app = sidecar.target.app === 'web' ? 'job' : 'web';
+  world.timeline.record(`${sidecar.pod.name} gets the label app=${app}`);
+  sidecar.relabel(app);
+}
+
+/** New calls and open connections must follow each change within the two seconds of docs/mesh-policy.md. */
+async function requirePromptEnforcement(world: World, cluster: Cluster): Promise<void> {
+  for (let left = 4; left > 0; left--) {
+    changeAccess(world, cluster);
+    await world.scheduler.advance(2_000);
+    for (const sidecar of world.sidecars) {
+      const violation = findPolicyViolation(cluster, sidecar);
+      if (violation !== undefined) world.timeline.violate(`2 s after a change, ${violation}`);
+    }
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Method } from '../../common/rpc/contract.ts';
+import { bundleService } from '../../common/rpc/services/bundle.ts';
 import { localAuthorityService as authorities } from '../../common/rpc/services/local-authority.ts';
 import { svidService } from '../../common/rpc/services/svid.ts';
 import { trustDomain } from '../database.ts';
@@ -8,7 +9,7 @@ import type { Workload } from '../workload.ts';
 import type { World } from '../world.ts';
 import type { Disturbance } from './disturbance.ts';
 
-/** Disturbances caused by operator commands on entries and authorities. */
+/** Disturbances caused by operator commands on entries, agents and authorities. */
 export const commandDisturbances: Record<string, Disturbance> = {
   /** The new owner of a SPIFFE ID must not get a token that was signed for the former owner. */
   async nameMoves(world) {
@@ -48,6 +49,14 @@ export const commandDisturbances: Record<string, Disturbance> = {
     if (world.random(2) === 0) return { afterRecovery: create };
     await create();
     return undefined;
+  },
+
+  async agentIsRemoved(world) {
+    const agent = world.pick(world.agents);
+    const how = world.pick(['banned', 'evicted']);
+    world.timeline.record(`${agent.name} is ${how}`);
+    await world.operator.remove(agent, how);
+    return { blocksRenewal: true };
   },
 
   async x509AuthorityIsReplaced(world) {
@@ -123,22 +132,43 @@ type AuthorityAnswer = Partial<
   >
 >;
 
-/** Replaces a distrusted key as an operator does: prepare, activate, taint, and later revoke. */
+/**
+ * Replaces a distrusted key as an operator does: prepare, activate, taint, and later revoke. One time in three, the
+ * operator does not wait for the agents before activating.
+ */
 async function replaceAuthority(world: World, kind: 'X509' | 'JWT') {
   const { operator, timeline, scheduler } = world;
   const server = world.pick(world.servers);
   const ask = (method: Method<object, AuthorityAnswer>, request: object) =>
     operator.call(method, request, server);
+  const workload = world.pick(world.workloads);
+  const isHasty = world.random(3) === 0;
+  if (isHasty) await delayBundles(world, workload);
   timeline.record(`${server.name} prepares a new ${kind} authority`);
   const prepared = await ask(authorities[`Prepare${kind}Authority`], {});
-  await scheduler.advance(10 * minuteMs);
+  if (!isHasty) await scheduler.advance(10 * minuteMs);
   const { active } = await ask(authorities[`Get${kind}AuthorityState`], {});
   const next = { authority_id: prepared.prepared_authority?.authority_id ?? '' };
   const old = { authority_id: active?.authority_id ?? '' };
-  await whileSigned(world, world.pick(world.workloads), async () => {
+  const activate = async () => {
     timeline.record(`${server.name} activates it and taints the old one`);
     await ask(authorities[`Activate${kind}Authority`], next);
     await ask(authorities[`Taint${kind}Authority`], old);
-  });
-  return { afterRecovery: () => ask(authorities[`Revoke${kind}Authority`], old) };
+  };
+  await (isHasty ? activate() : whileSigned(world, workload, activate));
+  return {
+    // An agent that lacks the new root cannot verify the server's next X509-SVID.
+    blocksRenewal: isHasty && kind === 'X509',
+    afterRecovery: () => ask(authorities[`Revoke${kind}Authority`], old),
+  };
+}
+
+/** Changes an entry while its agent's bundles arrive ten seconds late, so the agent has it signed with an old bundle. */
+async function delayBundles(world: World, workload: Workload): Promise<void> {
+  const { responseHooks } = workload.node.nic;
+  const { path } = bundleService.GetBundle;
+  responseHooks.set(path, () => world.scheduler.wait(10_000));
+  world.scheduler.after(15_000, () => responseHooks.delete(path));
+  await change(world, workload, { dnsNames: [`first-${world.random(1e6)}.test`] });
+  await world.scheduler.advance(2_000);
 }

@@ -29,17 +29,14 @@ export const connectionDisturbances: Record<string, Disturbance> = {
    * whatever the server does.
    */
   async tokenAgesInOutage(world) {
-    const { checker, timeline, scheduler } = world;
+    const { timeline, scheduler } = world;
     const workload = world.pick(world.workloads);
     const { nic, name } = workload.node;
     const timeFetch = async () => {
       timeline.record(`${workload.name} asks for a token`);
       const fromMs = scheduler.now;
-      const error = await scheduler.until(workload.fetchToken());
-      return {
-        token: error === undefined ? checker.tokens.get(workload) : undefined,
-        ms: scheduler.now - fromMs,
-      };
+      const { token } = await scheduler.until(workload.fetchToken());
+      return { token, ms: scheduler.now - fromMs };
     };
     await timeFetch();
     nic.hang();

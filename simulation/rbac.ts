@@ -1,0 +1,66 @@
+// Evaluates the configuration of Envoy's RBAC filter, as far as sidecars use it.
+import { envoy } from '../proto/gen/envoy-mesh.js';
+import type { Call } from './policies.ts';
+
+const { TypedExtensionConfig, TypedStruct } = envoy.extract;
+
+interface Rbac {
+  readonly rules?: {
+    readonly policies: Record<string, Record<'principals' | 'permissions', readonly Matcher[]>>;
+  };
+}
+
+/** A principal or a permission. It has exactly one field. */
+interface Matcher {
+  readonly any?: true;
+  readonly and_rules?: { readonly rules: readonly Matcher[] };
+  readonly or_rules?: { readonly rules: readonly Matcher[] };
+  readonly destination_port?: number;
+  readonly filter_state?: { readonly key: string; readonly string_match: StringMatcher };
+  readonly header?: { readonly name: string; readonly string_match: StringMatcher };
+  readonly url_path?: { readonly path: StringMatcher };
+}
+
+type StringMatcher = { readonly exact: string } | { readonly prefix: string };
+
+/** Decodes a served filter, and returns a function that says whether a request passes it. */
+export function parseRbac(filter: Uint8Array): (call: Call) => boolean {
+  const config = TypedExtensionConfig.decode(filter).typed_config?.value ?? new Uint8Array();
+  const { rules } = objectOf(TypedStruct.decode(config).value) as Rbac;
+  return (call) =>
+    rules === undefined ||
+    Object.values(rules.policies).some(({ principals, permissions }) =>
+      [principals, permissions].every((list) => list.some((one) => matches(one, call))),
+    );
+}
+
+/** Throws for a matcher that it does not know. */
+function matches(matcher: Matcher, call: Call): boolean {
+  const { any, and_rules, or_rules, destination_port, filter_state, header, url_path } = matcher;
+  if (any) return true;
+  if (and_rules) return and_rules.rules.every((one) => matches(one, call));
+  if (or_rules) return or_rules.rules.some((one) => matches(one, call));
+  if (destination_port !== undefined) return destination_port === call.port;
+  if (filter_state?.key === 'sigil.caller') return fits(filter_state.string_match, call.caller.id);
+  if (header?.name === ':method') return fits(header.string_match, call.request?.method);
+  if (url_path) return fits(url_path.path, call.request?.path);
+  throw new TypeError(`simulation/rbac.ts cannot evaluate ${JSON.stringify(matcher)}`);
+}
+
+function fits(matcher: StringMatcher, text = ''): boolean {
+  return 'exact' in matcher ? text === matcher.exact : text.startsWith(matcher.prefix);
+}
+
+function objectOf(struct: envoy.extract.Struct | null): object {
+  return Object.fromEntries(struct?.fields.map(({ key, value }) => [key, jsonOf(value)]) ?? []);
+}
+
+function jsonOf(value: envoy.extract.Value | null): unknown {
+  return (
+    value?.string_value ??
+    value?.number_value ??
+    value?.bool_value ??
+    value?.list_value?.values.map(jsonOf) ??
+    objectOf(value?.struct_value ?? null)
+  );
+}
