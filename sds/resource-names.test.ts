@@ -48,6 +48,8 @@ const rows: readonly [name: string, flavour: 'spiffe' | 'rootca', expected: stri
   ['file-root:system', 'spiffe', 'rootca domain.test'],
   ['file-cert:a~b', 'spiffe', 'unservable'],
   ['kubernetes://secret', 'spiffe', 'unservable'],
+  ['x-hint:a', 'spiffe', 'unservable'],
+  ['x-spiffe://domain.test', 'spiffe', 'unservable'],
   ['sds://x', 'spiffe', 'unservable'],
   ['__proto__', 'spiffe', 'unservable'],
   ['constructor', 'spiffe', 'unservable'],
@@ -116,4 +118,37 @@ test('resolveName does not make an automatic identity the default just because i
   const byAge = sdsConfigSchema().parse({ default_identity_order: 'hint-first' });
   const both = aView({ identities: [web, { ...api, entryId: '~api' }] });
   assert.equal(describe(resolveName('default', both, byAge, 'spiffe')), web.svid.id);
+});
+
+test('resolveName picks the same default among identities of one age in any order, and ranks no empty hint', () => {
+  const byAge = sdsConfigSchema().parse({ default_identity_order: 'hint-first' });
+  const twin = { ...api, createdAtMs: web.createdAtMs, hint: '' };
+  for (const identities of [
+    [web, twin],
+    [twin, web],
+  ])
+    assert.equal(
+      describe(resolveName('default', aView({ identities }), byAge, 'spiffe')),
+      web.svid.id,
+    );
+});
+
+test('resolveName ranks an automatic identity last in any order', () => {
+  const byAge = sdsConfigSchema().parse({ default_identity_order: 'hint-first' });
+  const both = aView({ identities: [{ ...api, entryId: '~api' }, web] });
+  assert.equal(describe(resolveName('default', both, byAge, 'spiffe')), web.svid.id);
+});
+
+test('resolveName tells a default identity that is being signed from one without an entry', () => {
+  assert.equal(
+    describe(resolveName('default', { ...view, identities: [] }, rules, 'spiffe')),
+    'coming',
+  );
+  assert.equal(describe(resolveName('default', aView(), rules, 'spiffe')), 'waiting');
+});
+
+test('resolveName waits for a bundle whose only authority has no bytes', () => {
+  const x509Authorities = [{ der: new Uint8Array(), tainted: false }];
+  const hollow = aView({ bundle: { ...view.bundle, x509Authorities } });
+  assert.equal(describe(resolveName('ROOTCA', hollow, rules, 'spiffe')), 'waiting');
 });

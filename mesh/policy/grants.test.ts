@@ -60,7 +60,9 @@ test('grantsOf grants nothing for a caller that is not an exact SPIFFE ID or pla
       {
         name: '',
         selector: [],
-        rules: [{ callers: ['', 'refused', 'spiffe://', `${web} 80`], ports: [] }],
+        rules: [
+          { callers: ['', 'refused', 'spiffe://', `${web} 80`, `plaintext ${web}`], ports: [] },
+        ],
       },
     ]),
     [],

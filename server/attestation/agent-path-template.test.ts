@@ -60,6 +60,14 @@ for (const [action, expected] of [
   ['.ID | splitList "." | last', 'example'],
   ['first .Names | default "none"', 'none'],
   ['b64enc "web"', 'd2Vi'],
+  ['.ID | trimPrefix "web-" | trimPrefix "eu"', '07.eu.example'],
+  ['.ID | trimSuffix ".example" | trimSuffix "07"', 'web-07.eu'],
+  ['trimAll "-_" "_-a-b-"', 'a-b'],
+  ['trunc -7 .ID', 'example'],
+  ['substr 10 -1 .ID', 'example'],
+  ['default "none" .ID', 'web-07.eu.example'],
+  ['hasPrefix "eu" .ID', 'false'],
+  ['dir "a/b" | replace "/" "_"', 'a'],
   ['regexFind "[0-9]+" .ID', '07'],
   ['regexFind "z" .ID', ''],
   ['regexReplaceAll "^(?P<app>[a-z]+)-([0-9]+).*" .ID "${2}_$app"', '07_web'],
@@ -114,6 +122,13 @@ test('agentId fails on an out-of-range substr and on an invalid regular expressi
   assert.throws(() => pathOf('regexFind "(" .ID'), /wrong regular expression/);
 });
 
+test('agentId fails for a path that would continue the segment "agent"', () => {
+  assert.throws(
+    () => parse('s/{{ .ID }}').agentId(parseTrustDomain('demo.test'), { ...blank, ID: 'a' }),
+    /path must have a leading slash/,
+  );
+});
+
 test('agentId fails with the reason passed to the fail function', () => {
   assert.throws(() => pathOf('fail "no team"'), /template fails: no team/);
 });
@@ -121,5 +136,6 @@ test('agentId fails with the reason passed to the fail function', () => {
 test('a template cannot change the data of the node or make a huge text', () => {
   assert.throws(() => pathOf('set .Tags "a" "b"'), /other than a dictionary from dict/);
   assert.throws(() => pathOf('repeat 1000000 .ID'), /length outside/);
+  assert.throws(() => pathOf('seq 1 1000000'), /seq for more than/);
   assert.throws(() => pathOf('b64dec "!"'), /not base64/);
 });

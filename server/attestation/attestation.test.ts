@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import type { ErrorCode } from '../../common/errors/codes.ts';
-import { hasCode, messageOf } from '../../common/errors/spiffe-error.ts';
+import { hasCode, messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { silentLogger, type Logger } from '../../common/log/logger.ts';
 import { parseSpiffeId, type SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import { createCsr } from '../../common/x509/csr.ts';
@@ -26,24 +26,20 @@ const hourMs = 3_600_000;
 class FakeSigner {
   readonly #clock: FakeClock;
   signed = 0;
+  whileSigning: (() => Promise<void>) | undefined;
 
   constructor(clock: FakeClock) {
     this.#clock = clock;
   }
 
-  signAgentX509Svid(spiffeId: SpiffeId): Promise<AgentSvid> {
-    this.signed++;
-    const notAfterMs = this.#clock.now() + hourMs;
-    return Promise.resolve({
-      spiffeId,
-      chainDer: [],
-      notAfterMs,
-      serialNumber: String(this.signed),
-    });
+  async signAgentX509Svid(spiffeId: SpiffeId): Promise<AgentSvid> {
+    const serialNumber = String(++this.signed);
+    await this.whileSigning?.();
+    return { spiffeId, chainDer: [], notAfterMs: this.#clock.now() + hourMs, serialNumber };
   }
 }
 
-async function setUp(t: TestContext, log: Logger = silentLogger) {
+async function setUp(t: TestContext, log: Logger = silentLogger, agentSpiffeIdAsSelector = false) {
   const clock = new FakeClock();
   const store = memoryDatastore(t);
   const index: AgentIndex = new Map();
@@ -69,6 +65,16 @@ async function setUp(t: TestContext, log: Logger = silentLogger) {
       ['join_token', tokens],
       ['pop', pop],
       [
+        'named',
+        {
+          attest: async (payload) => ({
+            agentId: parseSpiffeId(Buffer.from(payload).toString()),
+            selectors: [],
+            canReattest: true,
+          }),
+        },
+      ],
+      [
         'once',
         {
           attest: async () => ({
@@ -85,10 +91,11 @@ async function setUp(t: TestContext, log: Logger = silentLogger) {
     follower,
     clock,
     log,
-    agentSpiffeIdAsSelector: false,
+    agentSpiffeIdAsSelector,
   });
-  const agents = new Agents({ store: store.agents, index, signer, follower, clock, log });
-  return { clock, store, index, signer, attestation, agents };
+  const bindings = { isOutdated: false, mustReattest: () => bindings.isOutdated };
+  const agents = new Agents({ store: store.agents, index, signer, bindings, follower, clock, log });
+  return { clock, store, index, signer, bindings, attestation, agents };
 }
 
 type SetUp = Awaited<ReturnType<typeof setUp>>;
@@ -228,6 +235,107 @@ test('Attestation rejects a banned agent until it is evicted', async (t) => {
   assert.equal((await attestation.attest(request, answer, signal)).svid.spiffeId, popId);
 });
 
+for (const [id, message] of [
+  ['spiffe://zeta.test/spire/server', 'agent ID cannot collide with the server ID'],
+  ['spiffe://other.test/spire/agent/named/n1', 'invalid agent ID: it is in another trust domain'],
+] as const) {
+  test(`Attestation signs nothing when an attestor returns the ID ${id}`, async (t) => {
+    const { attestation, signer } = await setUp(t);
+    const request = { type: 'named', payload: Buffer.from(id), csrDer };
+    await rejectsWith(attestation.attest(request, noChallenge, signal), 'INTERNAL', message);
+    assert.equal(signer.signed, 0);
+  });
+}
+
+test('Attestation rejects an agent that is banned while its SVID is signed, and then signs no more', async (t) => {
+  const { attestation, agents, signer } = await setUp(t);
+  const request = { type: 'named', payload: Buffer.from(popId), csrDer };
+  const again = () => attestation.attest(request, noChallenge, signal);
+  await again();
+  signer.whileSigning = () => agents.ban(popId);
+  await assert.rejects(again(), /agent is banned/);
+  await assert.rejects(again(), /agent is banned/);
+  assert.equal(signer.signed, 2);
+});
+
+test("Attestation adds the agent's ID to its selectors when that is configured", async (t) => {
+  const context = await setUp(t, silentLogger, true);
+  await addToken(context);
+  await attest(context);
+  assert.deepEqual(context.index.get(agentId)?.selectors, [{ type: 'spiffe_id', value: agentId }]);
+});
+
+test('Attestation rejects a token that expires while the SVID is signed', async (t) => {
+  const context = await setUp(t);
+  await addToken(context);
+  context.signer.whileSigning = () => context.clock.advance(1001);
+  await rejectsWith(attest(context), 'JOIN_TOKEN_INVALID', 'join token expired');
+});
+
+test('Agents.renew returns no SVID to an agent that is evicted while it is signed', async (t) => {
+  const context = await setUp(t);
+  await addToken(context);
+  await attest(context);
+  context.signer.whileSigning = () => context.agents.evict(agentId);
+  await rejectsWith(context.agents.renew(agentId, csrDer), 'NOT_FOUND', 'agent not found');
+});
+
+test('Agents.authorize accepts only the current and the renewed SVID while the datastore is unreachable', async (t) => {
+  const context = await setUp(t);
+  const { agents, store } = context;
+  await addToken(context);
+  const first = (await attest(context)).svid;
+  const second = await agents.renew(agentId, csrDer);
+  store.agents.find = () => Promise.reject(new SpiffeError('STORAGE_UNAVAILABLE', 'refused'));
+  await agents.authorize(first);
+  await agents.authorize(second);
+  await assert.rejects(agents.authorize({ ...second, serialNumber: '9' }), {
+    code: 'STORAGE_UNAVAILABLE',
+  });
+});
+
+test('Agents.authorize rejects a renewed SVID when another server has just banned the agent', async (t) => {
+  const context = await setUp(t);
+  const { agents, clock, store } = context;
+  await addToken(context);
+  await attest(context);
+  const second = await agents.renew(agentId, csrDer);
+  const promote = store.agents.promote.bind(store.agents);
+  store.agents.promote = async (...args) => {
+    await store.agents.ban(agentId, clock.now());
+    return promote(...args);
+  };
+  await assert.rejects(agents.authorize(second), { code: 'AGENT_NOT_ACTIVE' });
+});
+
+test('Agents.authorize rejects an outdated enrollment, also while the datastore is unreachable', async (t) => {
+  const context = await setUp(t);
+  const { agents, bindings, store } = context;
+  await addToken(context);
+  const first = (await attest(context)).svid;
+  const second = await agents.renew(agentId, csrDer);
+  bindings.isOutdated = true;
+  await assert.rejects(agents.authorize(first), { code: 'AGENT_MUST_REATTEST' });
+  store.agents.find = () => Promise.reject(new SpiffeError('STORAGE_UNAVAILABLE', 'refused'));
+  await assert.rejects(agents.authorize(second), { code: 'STORAGE_UNAVAILABLE' });
+});
+
+test('Agents.authorize accepts an agent that is not yet in the cache', async (t) => {
+  const context = await setUp(t);
+  await addToken(context);
+  const { svid } = await attest(context);
+  context.index.clear();
+  await context.agents.authorize(svid);
+});
+
+test('Agents.authorize rejects an agent as soon as its eviction returns', async (t) => {
+  const context = await setUp(t);
+  await addToken(context);
+  const { svid } = await attest(context);
+  await context.agents.evict(agentId);
+  await assert.rejects(context.agents.authorize(svid), { code: 'AGENT_NOT_ATTESTED' });
+});
+
 test('Agents.authorize runs no query for an active agent', async (t) => {
   const context = await setUp(t);
   await addToken(context);
@@ -313,6 +421,7 @@ test('Agents.prune deletes an expired agent that cannot re-attest only with incl
   await addToken(context);
   await attest(context);
   await clock.advance(2 * hourMs);
+  assert.equal(await agents.prune({ expiredForMs: 2 * hourMs, limit: 10, includeTofu: true }), 0);
   const policy = { expiredForMs: hourMs / 2, limit: 10 };
   assert.equal(await agents.prune({ ...policy, includeTofu: false }), 0);
   assert.equal(await agents.prune({ ...policy, includeTofu: true }), 1);

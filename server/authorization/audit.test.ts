@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { silentLogger, type LogFields, type Logger } from '../../common/log/logger.ts';
 import type { InterceptedCall } from '../../common/rpc/contract.ts';
+import { parseSpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import { AuditLog } from './audit.ts';
 
 function setUp() {
@@ -47,6 +48,21 @@ test('AuditLog writes one line per call with caller, method and status', async (
     authorized_via: 'transport',
     status: 'success',
   });
+});
+
+test('AuditLog names a remote caller by its address, and by its SPIFFE ID if it has one', async () => {
+  const { audit, call, lines } = setUp();
+  const spiffeId = parseSpiffeId('spiffe://zeta.test/ops');
+  const peer = { kind: 'remote', connectionId: 'c', address: '::1', closed: call.signal } as const;
+  for (const more of [{}, { identity: { spiffeId, serialNumber: '1', notAfterMs: 0 } }])
+    await audit.interceptor({ ...call, peer: { ...peer, ...more } }, () => Promise.resolve());
+  assert.deepEqual(
+    lines.map((line) => [line['caller_addr'], line['caller_id']]),
+    [
+      ['::1', undefined],
+      ['::1', spiffeId],
+    ],
+  );
 });
 
 test('AuditLog writes a denied call and rethrows the error', async () => {

@@ -23,7 +23,7 @@ import { serverWatchService } from '../../common/rpc/services/server-watch.ts';
 import { svidService } from '../../common/rpc/services/svid.ts';
 import { trustDomainService } from '../../common/rpc/services/trust-domain.ts';
 import { createTestCa } from '../../testkit/pki/test-ca.ts';
-import { Authorizer } from './authorizer.ts';
+import { authorizationInterceptor, Authorizer } from './authorizer.ts';
 import { allowedCallers } from './methods.ts';
 
 const methods = [
@@ -195,4 +195,16 @@ test('Authorizer denies every caller a method that is not in the table', async (
     );
     assert.equal(await outcome('/constructor/__proto__', caller), 'PERMISSION_DENIED');
   }
+});
+
+test('authorizationInterceptor runs the handler only for an authorized caller', async () => {
+  const events: string[] = [];
+  const intercept = authorizationInterceptor(authorizer, (_, { as }) => events.push(as));
+  const run = (peer: Peer) => {
+    const call = { ...callOf(agentService.BanAgent.path, peer), whenOver: () => undefined };
+    return intercept(call, async () => void events.push('handler'));
+  };
+  await assert.rejects(run(callers.workload), { code: 'PERMISSION_DENIED' });
+  await run(callers.local);
+  assert.deepEqual(events, ['local', 'handler']);
 });

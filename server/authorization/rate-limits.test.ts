@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { InterceptedCall, Peer } from '../../common/rpc/contract.ts';
 import { agentService } from '../../common/rpc/services/agent.ts';
+import { bundleService } from '../../common/rpc/services/bundle.ts';
 import { nodeTokenService } from '../../common/rpc/services/fleet.ts';
 import { svidService } from '../../common/rpc/services/svid.ts';
 import { parseSpiffeId } from '../../common/spiffe/spiffe-id.ts';
@@ -134,11 +135,24 @@ test('the rate limiter uses one bucket for signing and renewal', async () => {
   await renewal;
 });
 
+for (const [{ path }, burst] of [
+  [svidService.NewJWTSVID, 500],
+  [bundleService.PublishJWTAuthority, 500],
+  [agentService.PostStatus, 10],
+] as const) {
+  test(`the rate limiter delays ${path} after ${burst} calls`, async () => {
+    const { call, passed } = setUp();
+    for (let at = 0; at <= burst; at++) void call(path, remote('a'));
+    await settle();
+    assert.equal(passed(), burst);
+  });
+}
+
 test('the rate limiter delays no call when it is disabled', async () => {
   const { call, passed } = setUp({ attestation: false, signing: false });
-  await Promise.all([1, 2, 3].map(() => call(attest, remote('a'))));
+  await Promise.all(Array.from({ length: 51 }, () => call(attest, remote('a'))));
   await call(sign, remote('a'), { params: Array.from({ length: 501 }) });
-  assert.equal(passed(), 4);
+  assert.equal(passed(), 52);
 });
 
 test('TokenBuckets rejects a call that would exceed the maximum wait', async () => {
@@ -158,6 +172,18 @@ test('TokenBuckets drops buckets that have refilled', async () => {
   await clock.advance(1000);
   await buckets.take('one more', 1, closed);
   assert.equal(buckets.size, 1);
+});
+
+test('TokenBuckets keeps an empty bucket when many other keys arrive', async () => {
+  const buckets = new TokenBuckets({ perSecond: 1, burst: 1 }, new FakeClock(), 0);
+  for (let at = 0; at < 2000; at++) await buckets.take(String(at), 1, closed);
+  await assert.rejects(buckets.take('0', 1, closed), { code: 'RESOURCE_EXHAUSTED' });
+});
+
+test('TokenBuckets tracks at most 65,536 keys', () => {
+  const buckets = new TokenBuckets({ perSecond: 1, burst: 1 }, new FakeClock());
+  for (let at = 0; at < 65_540; at++) void buckets.take(String(at), 1, closed);
+  assert.equal(buckets.size, 65_536);
 });
 
 test('TokenBuckets refunds cancelled calls, so later calls with the same key do not wait for them', async () => {
