@@ -5,7 +5,7 @@ import { objectOf, putAll, type TestObject } from '../testkit/server/registrar.t
 import type { ClusterApi } from './cluster-api.ts';
 import { accounts, idOf, namespaces, plaintext, podAddresses, serviceAddresses } from './names.ts';
 import type { Operator } from './operator.ts';
-import { Policies } from './policies.ts';
+import { httpPort, Policies } from './policies.ts';
 import type { Timeline } from './timeline.ts';
 import type { Workload } from './workload.ts';
 
@@ -97,7 +97,8 @@ export class Cluster {
     this.#former = undefined;
     if (former !== undefined) this.#delete('Pod', former.key);
     const key = `${pod.namespace}/${pod.app}-${++this.#podsStarted}`;
-    const [spec, record] = [{ nodeName: workload.node.name }, { identity: idOf(pod) }];
+    const spec = { nodeName: workload.node.name };
+    const record = { identity: idOf(pod), httpPorts: [httpPort] };
     const object = meshPod(key, { ...pod, spec, record });
     // As in a rolling update, both pods run for a moment.
     this.#former = current && { ...current, departure: 'terminating' };
@@ -153,9 +154,15 @@ export class Cluster {
 
   /** Returns the sorted SPIFFE IDs that may answer at an address now, or only `plaintext`. */
   peersAt(address: string): readonly string[] {
+    const call = { caller: { id: plaintext }, port: httpPort };
+    return this.#peersAt(address, (pod) => this.policies.decide(pod, call) === 'denied');
+  }
+
+  #peersAt(address: string, deniesPlaintext: (pod: Pod) => boolean): readonly string[] {
     const pods = this.#podsAt(address);
-    const takesMtls =
-      pods.some(({ mode }) => mode === 'strict') || pods.every(({ mode }) => mode !== 'none');
+    const needsMtls = (pod: Pod) =>
+      pod.mode === 'strict' || (pod.mode === 'permissive' && deniesPlaintext(pod));
+    const takesMtls = pods.some(needsMtls) || pods.every(({ mode }) => mode !== 'none');
     const ids = idsOf(pods.filter((pod) => pod.mode !== 'none' && this.isRegistered(pod)));
     return takesMtls && ids.length > 0 ? ids : [plaintext];
   }
@@ -208,7 +215,8 @@ export class Cluster {
       const owner = this.#services.get(address);
       const meshed = this.#podsAt(address).filter(({ mode }) => mode !== 'none');
       if (owner !== undefined) services.add(address, owner);
-      for (const peer of [...this.peersAt(address), ...idsOf(meshed)])
+      // The watch of policies lags too, so a sidecar may see these pods without any.
+      for (const peer of [...this.#peersAt(address, () => false), ...idsOf(meshed)])
         peers.add(owner ?? address, peer);
     }
   }

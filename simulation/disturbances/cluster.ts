@@ -96,7 +96,10 @@ async function changePolicies(world: World, cluster: Cluster): Promise<void> {
 
 /** Changes a policy, or the label by which policies select a sidecar's pod. */
 function changeAccess(world: World, cluster: Cluster): void {
-  if (world.random(4) > 0) return cluster.policies.change();
+  if (world.random(4) > 0) {
+    cluster.policies.change();
+    return;
+  }
   const sidecar = world.pick(world.sidecars);
   const app = sidecar.target.app === 'web' ? 'job' : 'web';
   world.timeline.record(`${sidecar.pod.name} gets the label app=${app}`);
