@@ -15,7 +15,7 @@ import { agentMirror, type AgentIndex } from '../cache/agent-index.ts';
 import { Agents } from './agents.ts';
 import { Attestation, type AgentSvid } from './attestation.ts';
 import { hashJoinToken, joinTokenAgentId } from './join-tokens.ts';
-import type { NodeAttestor } from './node-attestor.ts';
+import type { Enrolled, NodeAttestor } from './node-attestor.ts';
 
 const token = 'f3a1';
 const agentId = parseSpiffeId('spiffe://zeta.test/spire/agent/join_token/f3a1');
@@ -39,7 +39,9 @@ class FakeSigner {
   }
 }
 
-async function setUp(t: TestContext, log: Logger = silentLogger, agentSpiffeIdAsSelector = false) {
+type Options = Partial<ConstructorParameters<typeof Attestation>[0]>;
+
+async function setUp(t: TestContext, log: Logger = silentLogger, options: Options = {}) {
   const clock = new FakeClock();
   const store = memoryDatastore(t);
   const index: AgentIndex = new Map();
@@ -91,7 +93,8 @@ async function setUp(t: TestContext, log: Logger = silentLogger, agentSpiffeIdAs
     follower,
     clock,
     log,
-    agentSpiffeIdAsSelector,
+    agentSpiffeIdAsSelector: false,
+    ...options,
   });
   const bindings = { isOutdated: false, mustReattest: () => bindings.isOutdated };
   const agents = new Agents({ store: store.agents, index, signer, bindings, follower, clock, log });
@@ -259,10 +262,26 @@ test('Attestation rejects an agent that is banned while its SVID is signed, and 
 });
 
 test("Attestation adds the agent's ID to its selectors when that is configured", async (t) => {
-  const context = await setUp(t, silentLogger, true);
+  const context = await setUp(t, silentLogger, { agentSpiffeIdAsSelector: true });
   await addToken(context);
   await attest(context);
   assert.deepEqual(context.index.get(agentId)?.selectors, [{ type: 'spiffe_id', value: agentId }]);
+});
+
+test('Attestation tells the gate whether an admitted node became an agent', async (t) => {
+  const events: string[] = [];
+  let enrolled: Enrolled | undefined = { claim: {} as Enrolled['claim'], audit: {} };
+  const gate = {
+    admit: () => ({ ...(enrolled && { enrolled }), recorded: () => events.push('recorded') }),
+    notAdmitted: () => events.push('not admitted'),
+    refusal: () => undefined,
+  };
+  const context = await setUp(t, silentLogger, { gate });
+  await addToken(context);
+  await assert.rejects(attest(context, { csrDer: Buffer.from('rubbish') }));
+  enrolled = undefined;
+  await attest(context);
+  assert.deepEqual(events, ['not admitted', 'recorded']);
 });
 
 test('Attestation rejects a token that expires while the SVID is signed', async (t) => {

@@ -45,7 +45,7 @@ class Node extends EventEmitter {
 
   relabel(): void {
     this.tier++;
-    this.emit('change');
+    this.emit('change', this.pod);
   }
 }
 
@@ -69,7 +69,7 @@ function apiWatch(node: Node): PushSource {
   const reader = {
     get: async () => ({ items: [node.pod] }),
     async *watch() {
-      for await (const _ of on(node, 'change')) yield { type: 'MODIFIED', object: node.pod };
+      for await (const [object] of on(node, 'change')) yield { type: 'MODIFIED', object };
     },
   };
   return new ApiWatchSource({ reader, nodeName: 'n1', ownPodUid: undefined, log });
