@@ -88,7 +88,9 @@ export const relapses: Readonly<Record<string, readonly Edit[]>> = {
   incompleteViewIsUsed: [['server/cluster/cluster-view.ts', '.every((watch)', '.some((watch)']],
   listMissesDeletions: [['common/kube/list-watch.ts', 'const key of gone', 'const key of []']],
   emptyTableIsServed: [['mesh/destinations/table.ts', "toString(36) : ''", "toString(36) : '0'"]],
-  strictPodIsCalledInPlaintext: [['server/mesh/model/routes.ts', ' && !isEnforced', '']],
+  strictPodIsCalledInPlaintext: [
+    ['server/mesh/model/routes.ts', 'refusesPlain(objects, one) || ', ''],
+  ],
   newOwnerInheritsPeers: [['server/mesh/model/table-builder.ts', '!hasNewOwner &&', '']],
   tokenIsKeptForAnyAudience: [[tokens, '...[...new Set(audience)].sort()', 'audience[0]']],
   audiencesShareOneRequest: [[tokens, 'keyOf(entry.spiffeId, audience)]', 'entry.spiffeId]']],
