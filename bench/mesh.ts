@@ -1,9 +1,8 @@
 /**
- * Measures the cost of the mesh: a meshed call against a direct one, bulk transfers against the same sidecars without TLS, the CPU
- * against that of release 0.2, and a large destination table on a full node.
+ * Measures the cost of the mesh: a meshed call against a direct one, bulk transfers against the same sidecars without TLS, the
+ * time of `connect()`, and a large destination table on a full node.
  *
- * usage: mesh.ts [--part calls,bulk,table] [--rounds 5] [--services 5000] [--pods 50000] [--sidecars 30]
- *        mesh.ts --part release
+ * usage: mesh.ts [--part calls,bulk,connect,table] [--rounds 5] [--services 5000] [--pods 50000] [--sidecars 30]
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -21,7 +20,7 @@ import { cpuMs, exactCpuMs } from './process-use.ts';
 const flag = (initial: string) => ({ type: 'string', default: initial }) as const;
 const { values } = parseArgs({
   options: {
-    part: flag('calls,bulk,table'),
+    part: flag('calls,bulk,connect,table'),
     rounds: flag('5'),
     services: flag('5000'),
     pods: flag('50000'),
@@ -45,7 +44,7 @@ try {
   await lab.startAgent();
   if (values.part.includes('calls')) await calls();
   if (values.part.includes('bulk')) await bulk();
-  if (values.part.includes('release')) await release();
+  if (values.part.includes('connect')) await connects();
   if (values.part.includes('table')) await table();
 } finally {
   await lab.stop();
@@ -54,7 +53,7 @@ try {
 
 type Pair = Awaited<ReturnType<typeof pairOf>>;
 
-/** `account` is `legacy` for the sidecars of release 0.2, and `plaintext` for sidecars that use no TLS. */
+/** `account` is `plaintext` for sidecars that use no TLS. */
 async function pairOf(
   name: string,
   options?: Parameters<Lab['inject']>[3],
@@ -137,7 +136,6 @@ function addPolicy(): void {
 async function calls(): Promise<void> {
   const pairs = [
     await pairOf('direct'),
-    await pairOf('mesh of 0.2', { rules: '0.2' }, 'legacy'),
     await pairOf('mesh', {}),
     await pairOf('a policy with 100 callers', { labels: { policy: '' } }),
     await pairOf('the policy on an HTTP port', {
@@ -169,7 +167,6 @@ async function bulk(): Promise<void> {
   const pairs = [
     await pairOf('direct'),
     await pairOf('sidecars without TLS', {}, 'plaintext', 'permissive'),
-    await pairOf('mesh of 0.2', { rules: '0.2' }, 'legacy'),
     await pairOf('mesh', {}),
   ];
   for (const streams of ['1', '8']) {
@@ -181,45 +178,28 @@ async function bulk(): Promise<void> {
   for (const one of pairs.flatMap(({ sidecars }) => sidecars)) one.stop();
 }
 
-/**
- * Prints the sidecars' CPU as a share of that of release 0.2. A machine's speed drifts by more than the difference, and
- * Envoy processes differ by a few percent, so each ratio is of two short runs in a row, over several pairs of sidecars.
- */
-async function release(): Promise<void> {
-  const [copies, rounds] = [10, 2 * Number(values.rounds)];
-  const loads = {
-    'kept connections': ['/', '-c', '8', '-n', '3000'],
-    'new connections': ['/', '-c', '8', '-n', '200', '-H', 'connection: close'],
-    'bulk transfer': ['/bulk', '-c', '1', '-n', '4'],
-  };
-  const cases = [
-    { name: 'strict', mode: 'strict', labels: {} },
-    { name: 'permissive', mode: 'permissive', labels: {} },
-    { name: 'strict, with a policy', mode: 'strict', labels: { policy: '' } },
+/** Prints how long `connect()` takes: for a destination that was not called for over a second, and for the next 50 calls. */
+async function connects(): Promise<void> {
+  const pairs = [
+    await pairOf('direct'),
+    await pairOf('mesh', {}),
+    await pairOf('mesh, without the check', { annotations: { 'sigil/connect-check': 'false' } }),
   ];
-  const rows: Record<string, Record<string, number>> = {};
-  for (const { name, mode, labels } of cases) {
-    const twins: [Pair, Pair][] = [];
-    while (twins.length < copies)
-      twins.push([
-        await pairOf('0.2', { rules: '0.2' }, 'legacy', mode),
-        await pairOf(name, { labels }, 'bench', mode),
-      ]);
-    for (const [title, [path = '', ...args]] of Object.entries(loads)) {
-      const percents: number[] = [];
-      for (let round = 0; round < rounds; round++)
-        for (const [released, current] of twins) {
-          const cpu = new Map<Pair, number>();
-          for (const pair of round % 2 === 0 ? [released, current] : [current, released])
-            cpu.set(pair, (await runLoad(pair, path, args)).cpuUs);
-          percents.push((100 * Number(cpu.get(current))) / Number(cpu.get(released)));
-        }
-      rows[name] = { ...rows[name], [title]: quantile(percents, 0.5) };
-    }
-    for (const one of twins.flat().flatMap(({ sidecars }) => sidecars)) one.stop();
-  }
-  console.log(`CPU of both sidecars in % of release 0.2, medians of ${copies * rounds} ratios`);
-  console.table(rows);
+  const program = `import socket, sys, time
+time.sleep(1.2)
+for _ in range(51):
+    start = time.perf_counter()
+    with socket.socket() as call:
+        call.connect((sys.argv[1], 8080))
+        print(round((time.perf_counter() - start) * 1e6))
+        call.sendall(b"GET / HTTP/1.0\\r\\n\\r\\n")
+        call.recv(99)`;
+  await compare('connect()', pairs, async ({ client, server }) => {
+    const output = await text(client.spawn('python3', '-c', program, server.service).stdout);
+    const [cold = NaN, ...steady] = output.trim().split('\n').map(Number);
+    return { 'cold, µs': cold, 'in steady use, µs': quantile(steady, 0.5) };
+  });
+  for (const one of pairs.flatMap(({ sidecars }) => sidecars)) one.stop();
 }
 
 async function table(): Promise<void> {

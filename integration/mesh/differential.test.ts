@@ -25,6 +25,13 @@ const pods = {} as Record<'plaintext' | 'meshed' | 'outside' | (typeof servers)[
 const sidecars: Record<string, LabSidecar> = {};
 let expected: Awaited<ReturnType<typeof play>>;
 
+function rowsOf({ address, address6, service, service6 }: LabPod, name: string) {
+  const services = [...scripts, ...closedPorts].flatMap(({ port }) =>
+    [service, service6].map((one) => rowOf(one, port, [name])),
+  );
+  return [...services, podRowOf(address, name), podRowOf(address6, name)];
+}
+
 before(async () => {
   for (const name of ['plaintext', 'meshed', 'outside', ...servers] as const)
     pods[name] = await lab.addPod();
@@ -42,13 +49,7 @@ before(async () => {
         ],
       },
     },
-    ...servers.flatMap((name) => {
-      const { address, address6, service, service6 } = pods[name];
-      const services = [...scripts, ...closedPorts].flatMap(({ port }) =>
-        [service, service6].map((one) => rowOf(one, port, [name])),
-      );
-      return [...services, podRowOf(address, name), podRowOf(address6, name)];
-    }),
+    ...servers.flatMap((name) => rowsOf(pods[name], name)),
   ]);
   await lab.startAgent();
   for (const name of ['meshed', ...servers] as const)
@@ -72,7 +73,7 @@ async function assertSameAsWithoutMesh(
   // Envoy drops close_notify if the socket's buffer is full at that moment; docs/mesh.md lists this difference.
   // A single script with that symptom is played again alone, and must then agree.
   const [lost, ...more] = seen.filter(missesEndOfLargeStream);
-  if (lost !== undefined && more.length === 0 && to !== pods.outside && from === pods.meshed) {
+  if (lost !== undefined && more.length === 0 && to !== pods.outside && from !== pods.plaintext) {
     console.log(
       `close_notify was dropped, so this is played again: ${JSON.stringify(lost.script)}`,
     );
@@ -141,11 +142,17 @@ test('a strict server gets no connection from a plaintext client, and the client
     assert.deepEqual([client?.bytes, server?.end], [0, 'not called']);
 });
 
-test("a closed port refuses a plaintext client, and closes a meshed client's connection without data", async () => {
-  for (const to of [pods.outside, ...servers.map((name) => pods[name])]) {
-    for (const { client } of await play(closedPorts, pods.plaintext, to, 'absent'))
-      assert.equal(client?.end, 'refused');
-    for (const { client } of await play(closedPorts, pods.meshed, to, 'absent'))
-      assert.match(`${String(client?.end)} ${String(client?.bytes)}`, /^(reset|eof) 0$/);
-  }
+test('a closed port refuses a plaintext client and a meshed one', async () => {
+  for (const to of [pods.outside, ...servers.map((name) => pods[name])])
+    for (const from of [pods.plaintext, pods.meshed])
+      for (const { client } of await play(closedPorts, from, to, 'absent'))
+        assert.equal(client?.end, 'refused');
+});
+
+test('on a kernel without nft_socket, both ends observe the same over mTLS as without the mesh', async () => {
+  const [client, server] = [await lab.addPod(), await lab.addPod()];
+  lab.table.change(rowsOf(server, 'bare'));
+  await (await lab.inject(client, 'bare-client', 'strict', { kernelLacks: 'socket' })).started();
+  await (await lab.inject(server, 'bare', 'strict', { kernelLacks: 'socket' })).started();
+  await assertSameAsWithoutMesh(client, server);
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { chmodSync, copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock as clock, type Clock } from '../../common/clock/clock.ts';
@@ -44,6 +44,8 @@ async function exportOf<T extends { name: string }>(current: T, path: string, re
   return module[current.name] ?? assert.fail(current.name);
 }
 
+const missingRules = { socket: 'socket transparent', fib: 'fib daddr' };
+
 interface AgentOptions {
   /** Times the lifetimes of served resources. */
   readonly meshClock?: Clock;
@@ -63,6 +65,8 @@ interface SidecarOptions {
   readonly moreContainers?: readonly Container[];
   /** Which release sets the rules. */
   readonly rules?: keyof typeof redirectScripts | 'none';
+  /** Makes nft refuse the rules that use this expression, as a kernel without its module does. */
+  readonly kernelLacks?: 'socket' | 'fib';
   /** Changes each argument of Envoy. */
   readonly edit?: (argument: string) => string;
 }
@@ -196,13 +200,20 @@ export class Lab {
       containers?.[0]?.env?.map(
         ({ name, value }) => `${name}=${value ?? `${pod.address},${pod.address6}`}`,
       ) ?? [];
+    if (options.kernelLacks) {
+      const nft = join(this.#folder, `nft-without-${options.kernelLacks}`);
+      const script = `#!/bin/sh\ncase $1 in *'${missingRules[options.kernelLacks]}'*) exit 1 ;; esac\nexec nft "$1"\n`;
+      writeFileSync(nft, script, { mode: 0o755 });
+      variables.push(`SIGIL_NFT=${nft}`);
+    }
     if (rules !== 'none') {
       const output = spawnSync(
         'nsenter',
         [`--net=${pod.netns}`, 'env', ...variables, redirectScripts[rules], ...redirect],
         { encoding: 'utf8' },
       );
-      assert.deepEqual([output.status, output.stderr], [0, '']);
+      assert.equal(output.status, 0, output.stderr);
+      assert.match(output.stderr, options.kernelLacks ? /^sigil-redirect: the kernel .*\n$/ : /^$/);
     }
     const id = idOf(account, namespace);
     const source = new FakeIdentitySource();

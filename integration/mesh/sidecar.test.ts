@@ -334,10 +334,13 @@ test('a client that sends a megabyte and half-closes gets the whole echo', async
   }
 });
 
-test('the caller logs a port on which the application does not listen as unreachable', async () => {
-  assert.equal(await connect(web, strict.service, 7001)('hello'), undefined);
+test('a caller without the connect check logs a port on which the application does not listen as unreachable', async () => {
+  const pod = await lab.addPod();
+  const annotations = { 'sigil/connect-check': 'false' };
+  await (await lab.inject(pod, 'unchecked', 'strict', { annotations })).started();
+  assert.equal(await connect(pod, strict.service, 7001)('hello'), undefined);
   await lab.logged({
-    pod: 'shop/web',
+    pod: 'shop/unchecked',
     outcome: 'unreachable',
     address: strict.service,
     port: 7001,

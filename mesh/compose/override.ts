@@ -112,7 +112,7 @@ function podOf(replica: Replica, project: ComposeProject, options: OverrideOptio
   return {
     workloadName: metadata.name,
     spiffeId: `spiffe://${trustDomain}/ns/${metadata.namespace}/sa/${spec.serviceAccount}`,
-    plaintextPorts: redirect.plaintextPorts,
+    plaintextPorts: redirect.variables['SIGIL_PLAINTEXT_PORTS'] ?? '0',
     network: {
       image: images.agent,
       ...common,
@@ -125,8 +125,7 @@ function podOf(replica: Replica, project: ComposeProject, options: OverrideOptio
       cap_add: ['NET_ADMIN'],
       entrypoint: ['sigil-compose-network', 'hold', ...redirect.arguments],
       environment: {
-        SIGIL_PLAINTEXT_PORTS: redirect.plaintextPorts,
-        SIGIL_PROBE_PORTS: '0',
+        ...redirect.variables,
         SIGIL_CLIENT_ADDRESS: String(redirect.keepsClientAddress),
         SIGIL_WORKLOAD: JSON.stringify(workload),
       },

@@ -21,8 +21,11 @@ export const loopbackOnlyOption = {
   buf_value: btoa('lo'),
 };
 
-/** Replaces an application's own keepalives, which reach only its sidecar. */
-export const networkKeepalive = { keepalive_time: 60, keepalive_interval: 15, keepalive_probes: 5 };
+/**
+ * Replaces an application's own keepalives, which reach only its sidecar. The probes keep conntrack from forgetting a half-closed
+ * connection, which it does after 60 s. The rules reset a connection whose probes go unanswered, before the kernel gives up.
+ */
+export const networkKeepalive = { keepalive_time: 15, keepalive_interval: 5, keepalive_probes: 30 };
 
 /** Keeps the conntrack entry alive, and triggers another reset if the rules dropped the first. */
 export const loopbackKeepalive = { keepalive_time: 2, keepalive_interval: 2, keepalive_probes: 30 };

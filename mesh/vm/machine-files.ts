@@ -41,7 +41,7 @@ export const asSidecar = ['setpriv', `--reuid=${sidecar.uid}`, '--regid=65534', 
 /** Succeeds whether or not the tables exist. */
 export const removeRules = [
   'nft',
-  ['sigil', 'sigil_zone'].map((name) => `table inet ${name}; delete table inet ${name}`).join('; '),
+  ['sigil', 'sigil_zone', 'sigil_failures'].map((name) => `table inet ${name}; delete table inet ${name}`).join('; '),
 ];
 
 /** Returns the text of each file of `paths`. Throws INVALID_ARGUMENT for a workload that is not a virtual machine. */
@@ -111,7 +111,7 @@ export function redirectCommand(machine: Machine, script: readonly string[]): st
   return [
     'env',
     `SIGIL_NETWORKS=${networks.join()}`,
-    `SIGIL_PLAINTEXT_PORTS=${redirect.plaintextPorts}`,
+    ...Object.entries(redirect.variables).map((pair) => pair.join('=')),
     `SIGIL_POD_IPS=${redirect.keepsClientAddress ? addresses.join() : ''}`,
     ...script,
     ...redirect.arguments,

@@ -9,8 +9,8 @@ export const socketFolder = '/run/sigil';
 /** The arguments and variables of `mesh/cni/sigil-redirect`. */
 interface RedirectOptions {
   readonly args: readonly string[];
-  readonly plaintextPorts: string;
-  readonly probePorts: string;
+  /** All but SIGIL_POD_IPS, which is not known before the pod runs. */
+  readonly variables: Readonly<Record<string, string>>;
   readonly keepsClientAddress: boolean;
 }
 
@@ -31,8 +31,7 @@ export function redirectContainer(
     command: ['sigil-redirect'],
     args: redirect.args,
     env: [
-      { name: 'SIGIL_PLAINTEXT_PORTS', value: redirect.plaintextPorts },
-      { name: 'SIGIL_PROBE_PORTS', value: redirect.probePorts },
+      ...Object.entries(redirect.variables).map(([name, value]) => ({ name, value })),
       ...(redirect.keepsClientAddress ? [fromPod('SIGIL_POD_IPS', 'status.podIPs')] : []),
     ],
     securityContext,

@@ -26,6 +26,7 @@ import { sidecarResources, type ResourceRules } from './sidecar-resources.ts';
 import { sidecarArguments } from '../sidecar/sidecar-bootstrap.ts';
 import { mayRunOn, type OldNode } from './old-nodes.ts';
 import {
+  cniAnnotationOf,
   cniAnnotations,
   intersectRanges,
   mergeRanges,
@@ -127,9 +128,13 @@ function injectSidecar(
     mode === 'strict' ? record.permissivePorts : [[1, 65_535]];
   const redirect = {
     args: redirectArguments(options, probes.portsToExclude),
-    // No connection has port 0, and Kubernetes drops an empty value.
-    plaintextPorts: portsText(plaintextPorts) || '0',
-    probePorts: portsText(probes.grpcPorts) || '0',
+    variables: {
+      // No connection has port 0, and Kubernetes drops an empty value.
+      SIGIL_PLAINTEXT_PORTS: portsText(plaintextPorts) || '0',
+      SIGIL_PROBE_PORTS: portsText(probes.grpcPorts) || '0',
+      SIGIL_CONNECT_CHECK: options['sigil/connect-check'],
+      SIGIL_PEER_TIMEOUT: String(options['sigil/peer-timeout']),
+    },
     keepsClientAddress: options['sigil/client-address'] === 'true',
   };
   const envoy = {
@@ -169,6 +174,9 @@ function injectSidecar(
     ...settings.pullSecrets,
   ]);
   const forCni = (value: string | undefined) => (record.rules === 'cni' ? value : undefined);
+  const variablesForCni = Object.entries(redirect.variables).map(
+    ([name, value]) => [cniAnnotationOf(name), forCni(value)] as const,
+  );
   const patch = Object.entries({
     ...(settings.pullSecrets.length > 0 && {
       '/spec/imagePullSecrets': [...secrets].map((name) => ({ name })),
@@ -177,8 +185,7 @@ function injectSidecar(
       'kubectl.kubernetes.io/default-container': containers[0]?.name,
       ...annotations,
       [cniAnnotations.redirect]: forCni(redirect.args.join(' ')),
-      [cniAnnotations.plaintextPorts]: forCni(redirect.plaintextPorts),
-      [cniAnnotations.probePorts]: forCni(redirect.probePorts),
+      ...Object.fromEntries(variablesForCni),
       [cniAnnotations.clientAddress]: forCni(redirect.keepsClientAddress ? undefined : 'false'),
     },
     '/spec/volumes': [...volumes.filter(({ name }) => name !== socketVolumeName), socket],

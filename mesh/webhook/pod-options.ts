@@ -4,13 +4,16 @@ import type { Labels } from '../../common/kube/kube-object.ts';
 import { sidecar, type PortRange } from '../sidecar/sidecar.ts';
 import { meshLabel, scopeAnnotation, scopePattern } from './pod-spec.ts';
 
-/** Written by the webhook, read by the CNI plugin. The last two have another prefix, which version 0.2 ignores. */
+/** Written by the webhook, read by the CNI plugin. All but the first have another prefix, which version 0.2 ignores. */
 export const cniAnnotations = {
   redirect: 'sigil/redirect',
-  plaintextPorts: 'mesh.sigil/plaintext-ports',
-  probePorts: 'mesh.sigil/probe-ports',
   clientAddress: 'mesh.sigil/client-address',
 } as const;
+
+/** Returns the annotation from which the CNI plugin sets a variable of `sigil-redirect`, such as `SIGIL_PROBE_PORTS`. */
+export function cniAnnotationOf(variable: string): string {
+  return `mesh.sigil/${variable.replace('SIGIL_', '').replaceAll('_', '-').toLowerCase()}`;
+}
 
 const list = z
   .string()
@@ -70,6 +73,20 @@ export const annotationsSchema = z.object({
     .default('true')
     .describe(
       "With `false`, the application sees its own pod's address in place of each client's. That saves CPU with tens of thousands of client addresses.",
+    ),
+  'sigil/connect-check': z
+    .enum(['true', 'false'], 'must be "true" or "false"')
+    .default('true')
+    .describe(
+      'With `false`, `connect()` always succeeds at once, also if nothing listens. That saves a round trip for a destination that is rarely called.',
+    ),
+  'sigil/peer-timeout': z
+    .string()
+    .regex(/^(0|([1-9]\d|1[01]\d|120)s)$/, 'must be from "10s" to "120s", or "0"')
+    .default('30s')
+    .transform((text) => Number.parseInt(text, 10))
+    .describe(
+      'A connection whose peer has stopped answering is reset after about this time; `30s` by default, and `0` for never.',
     ),
   'sigil/federated-callers': z
     .enum(['true', 'false'], 'must be "true" or "false"')

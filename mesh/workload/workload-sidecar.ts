@@ -55,7 +55,7 @@ export function sidecarOf(workload: MeshWorkload, settings: SidecarSettings) {
   const [redirect, proxy] = [redirectContainerName, sidecar.container].map((name) =>
     initContainers.find((container) => container.name === name),
   );
-  const variable = (name: string) => redirect?.env?.find((one) => one.name === name);
+  const env = redirect?.env ?? [];
   const { name, namespace } = workload.metadata;
   const values: Record<string, string> = {
     $$: '$',
@@ -69,8 +69,8 @@ export function sidecarOf(workload: MeshWorkload, settings: SidecarSettings) {
     ),
     redirect: {
       arguments: redirect?.['args'] as string[],
-      plaintextPorts: variable('SIGIL_PLAINTEXT_PORTS')?.value ?? '0',
-      keepsClientAddress: variable('SIGIL_POD_IPS') !== undefined,
+      variables: Object.fromEntries(env.flatMap((one) => (one.value ? [[one.name, one.value]] : []))),
+      keepsClientAddress: env.some((one) => one.name === 'SIGIL_POD_IPS'),
     },
   };
 }

@@ -13,7 +13,7 @@ export const nodeReportSchema = z.object({
   msg: z.string(),
   chained: z.boolean(),
   /** Which redirect rules the kernel accepts. */
-  rules: z.enum(['full', 'basic', 'none', 'unknown']),
+  rules: z.enum(['full', 'no-socket', 'basic', 'none', 'unknown']),
 });
 
 export type NodeReport = z.output<typeof nodeReportSchema> | { readonly failure: string };
