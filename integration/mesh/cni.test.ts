@@ -162,6 +162,16 @@ test('sigil-redirect falls back to the basic rules with a warning when the kerne
   assert.match(rules(), /dport 3306 redirect to :15037\s+meta l4proto tcp redirect to :15006/);
 });
 
+test('a plugin that another program keeps removing is reported as not chained, once', async () => {
+  const isContested = (line: string) => line.includes('another program removes it');
+  for (let round = 0; round < 4; round++) {
+    replaceList(JSON.stringify(original));
+    await chained();
+  }
+  assert.deepEqual(logLines.filter(isContested), [logLines.at(-1)]);
+  assert.equal(reportOf(logLines.at(-1)).chained, false);
+});
+
 test('the installer restores the original list when it stops', async () => {
   installer.kill('SIGTERM');
   assert.deepEqual(await once(installer, 'exit'), [0, null]);

@@ -250,10 +250,11 @@ export class ClusterMesh {
       const dataPlanes = await readDataPlanes(this.client, signal);
       this.socketBalancer = dataPlanes.find((one) => one.showClusterIps !== undefined)?.name;
     };
+    const evictedAtMs = new Map<string, number>();
     const repair = async () => {
       if (!registrar.isLeader) return;
       await this.refresh();
-      for await (const pod of replacePodsWithoutRules(this, signal)) {
+      for await (const pod of replacePodsWithoutRules(this, evictedAtMs, signal)) {
         log.info('Evicted a pod that has no redirect rules', { pod: pod.key });
         const message = `evicted, because it was created while sigil-cni was not chained on node ${pod.node}, and did not start`;
         await events.post([[pod, { reason: 'Replaced', message }]], signal);

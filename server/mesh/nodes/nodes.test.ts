@@ -191,6 +191,18 @@ test('the server evicts nothing until the plugin is chained again, and skips a p
     );
   }));
 
+test('the server does not evict the successor of an evicted pod, although the plugin was chained again', (t) =>
+  withReportingShop(t, async ({ after, cluster, clock }) => {
+    const { install } = answersOf(t, cluster);
+    for (const name of ['first', 'successor']) {
+      await after(stuckPod(name, clock.now()));
+      install('n1', chainedAt(clock.now() + 2_000));
+      await clock.advance(200_000);
+    }
+    const names = evictionsOf(cluster).map(({ metadata }) => metadata.name);
+    assert.deepEqual(new Set(names), new Set(['web-first']));
+  }));
+
 test('readDataPlanes finds Cilium in any namespace that runs its agents, and in kube-system with the role of 0.2', async (t) => {
   const cluster = new FakeCluster();
   const { answers } = answersOf(t, cluster);

@@ -13,13 +13,22 @@ interface Mesh extends ObservedMesh {
  * Evicts the pods that are stuck because their network was set up while the CNI plugin was not chained, and yields each.
  * A runtime calls its plugins only once for a pod, so only a new pod gets the rules. Rejects if the server may not evict.
  *
- * This cannot loop: a pod is evicted only if it is older than the chain on its node, and its successor is younger.
+ * A pod is evicted only if it is older than the chain on its node, so its successor normally is not. In case the chain is
+ * renewed again and again, the successor of an evicted pod is also spared for a day. `evictedAtMs` remembers that between calls.
  */
 export async function* replacePodsWithoutRules(
   mesh: Mesh,
+  evictedAtMs: Map<string, number>,
   signal: AbortSignal,
 ): AsyncGenerator<Pod> {
-  const findStuck = () => [...mesh.objects.pods.values().filter((pod) => isStuck(mesh, pod))];
+  for (const [place, atMs] of evictedAtMs)
+    if (mesh.clock.now() - atMs > spareSuccessorsMs) evictedAtMs.delete(place);
+  const placeOf = ({ workload, node }: Pod) => `${workload} ${node}`;
+  const isSuccessor = (pod: Pod) =>
+    (pod.blocked?.sidecarRunsSinceMs ?? 0) > (evictedAtMs.get(placeOf(pod)) ?? Infinity);
+  const findStuck = () => [
+    ...mesh.objects.pods.values().filter((pod) => isStuck(mesh, pod) && !isSuccessor(pod)),
+  ];
   const nodes = new Set(findStuck().map(({ node }) => node));
   if (nodes.size === 0) return;
   const reports = await readNodeReports(mesh.client, signal, nodes);
@@ -31,6 +40,7 @@ export async function* replacePodsWithoutRules(
   let budget = maxPerPass;
   for (const pod of findStuck().filter(missedPlugin)) {
     if (!(await evict(mesh, pod, signal))) continue;
+    if (!evictedAtMs.has(placeOf(pod))) evictedAtMs.set(placeOf(pod), mesh.clock.now());
     yield pod;
     if (--budget === 0) return;
   }
@@ -74,4 +84,5 @@ async function evict({ client }: Mesh, pod: Pod, signal: AbortSignal): Promise<b
 
 /** A sidecar that has its rules and its agent starts within seconds. */
 const patienceMs = 120_000;
+const spareSuccessorsMs = 86_400_000;
 const maxPerPass = 10;
