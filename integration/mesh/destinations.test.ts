@@ -95,6 +95,10 @@ test('the clusters of addresses that are gone are freed, and open connections st
   const open = connect(web, ledger.service, 7000);
   assert.equal(await open('before'), 'before');
   const held = await clusters();
+  // A call to a closed port would not reach the sidecar.
+  outside.shell(
+    "nft 'table ip open { chain c { type nat hook prerouting priority 0; tcp dport 1000-1999 redirect to :3306; }; }'",
+  );
   for (let port = 1000; port < 1000 + maxSurplusClusters; port++)
     await connect(web, outside.address, port)();
   assert.ok(

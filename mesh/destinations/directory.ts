@@ -42,6 +42,11 @@ export class Directory {
     return findPeers(this.#table, namespace, address, port);
   }
 
+  /** Returns true if a pod with a sidecar has an address in the same /24 or /64. */
+  isInPodNetwork(address: string): boolean {
+    return this.#networks.has(networkPrefix(address));
+  }
+
   hasPod(address: string): boolean {
     return this.#table.get(podKey(address)) !== undefined;
   }

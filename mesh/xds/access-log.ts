@@ -17,7 +17,7 @@ type Outcome = (typeof outcomes)[number];
 
 /**
  * Parses one entry of a sidecar's access log. Returns undefined if it is not reported. A public address is kept only for a
- * verified peer or an unreachable destination. An identity is a tag, or else in a logged certificate.
+ * verified peer, an unreachable destination, or in a network of pods. An identity is a tag, or else in a logged certificate.
  *
  * The pod's owner can send any entry. Each text is validated, and copied, because a slice would retain the whole message.
  */
@@ -26,6 +26,7 @@ export function readAccessLog(
   entry: Entry,
   pod: string,
   nowMs: number,
+  isInPodNetwork: (address: string) => boolean = () => false,
 ): ConnectionTotal | undefined {
   const { tls_properties: tls, custom_tags: tags } = entry;
   const caller = tags['call'] === undefined ? undefined : parseCall(tags['call']).caller;
@@ -38,10 +39,11 @@ export function readAccessLog(
   const peer = isOutbound ? called : entry.downstream_remote_address?.socket_address;
   const address = addressOrEmpty(peer?.address ?? '');
   const isVerified = peerId !== '' && outcome !== 'handshake_failed';
+  const isMachine = isVerified || outcome === 'unreachable' || isPrivate(address);
   return {
     pod,
     outcome,
-    address: isVerified || outcome === 'unreachable' || isPrivate(address) ? address : '',
+    address: isMachine || isInPodNetwork(address) ? address : '',
     port,
     own_id: spiffeIdOrEmpty(tags['own_id'] ?? uriIn(tls?.local_certificate_properties)),
     peer_id: isVerified ? peerId : '',

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '../../common/log/logger.ts';
+import { Directory } from '../destinations/directory.ts';
 import { scopeKey, Table } from '../destinations/table.ts';
 import { dialUnix } from '../../common/rpc/client/rpc-channel.ts';
 import { deltaListeners } from '../../common/rpc/services/envoy-mesh.ts';
@@ -9,7 +10,7 @@ import { envoy } from '../../proto/gen/envoy-sds.js';
 import { withCliFixture } from '../../testkit/cli-fixture.ts';
 import { aNode } from '../../testkit/envoy/envoy-client.ts';
 import { FakeClock } from '../../testkit/fake-clock.ts';
-import { rowOf } from '../../testkit/mesh/mesh.ts';
+import { podRowOf, rowOf } from '../../testkit/mesh/mesh.ts';
 import { readAccessLog } from './access-log.ts';
 import { listenerOf } from './legacy/listener.ts';
 import { createSidecarServices } from './service.ts';
@@ -130,4 +131,21 @@ test('readAccessLog drops the public address of a plaintext client, and counts a
       ['10.0.0.1', 0],
     ],
   );
+});
+
+test('readAccessLog keeps the public address of a plaintext client in a network of pods', () => {
+  const table = new Table();
+  table.change([podRowOf('2600:1f14:a:b:1::5', 'orders')]);
+  const directory = new Directory(table, () => undefined);
+  const { AccessLogCommon } = extracted.extract;
+  const read = (address: string) => {
+    const entry = { downstream_remote_address: { socket_address: { address } } };
+    const decoded = AccessLogCommon.decode(AccessLogCommon.encode(entry).finish());
+    return readAccessLog('in', decoded, 'shop/web', 0, (one) => directory.isInPodNetwork(one))
+      ?.address;
+  };
+  assert.deepEqual(['2600:1f14:a:b:2::9', '2600:1f14:a:c::9'].map(read), [
+    '2600:1f14:a:b:2::9',
+    '',
+  ]);
 });

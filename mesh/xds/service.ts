@@ -66,6 +66,7 @@ export function createSidecarServices(
 ): readonly ServedMethod[] {
   const serve = (route: Route) => (stream: DeltaStream) =>
     serveDiscovery(stream, route, sessions, deps);
+  const isInPodNetwork = (address: string) => sessions.directory.isInPodNetwork(address);
   return [
     serveStream(deltaListeners, serve(routeListeners)),
     serveStream(deltaClusters, serve(routeClusters)),
@@ -78,7 +79,7 @@ export function createSidecarServices(
         name ??= identifier?.log_name ?? '';
         for (const { common_properties: entry } of logs?.log_entry ?? []) {
           if (!entry) continue;
-          const total = readAccessLog(name, entry, pod, deps.clock.now());
+          const total = readAccessLog(name, entry, pod, deps.clock.now(), isInPodNetwork);
           if (total) deps.connections.add(total);
           const { grant = '', call = '', request = '' } = entry.custom_tags;
           if (!/^\S{1,2048} \d{1,5};$/.test(call)) continue;

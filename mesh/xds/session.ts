@@ -25,12 +25,12 @@ interface Stream {
 /** Keeps a session for each pod while its sidecar has a stream, and wakes it for the changes that affect it. */
 export class Sessions {
   readonly #deps: InboundDeps;
-  readonly #directory: Directory;
+  readonly directory: Directory;
   readonly #pods = new Map<string, Session>();
 
   constructor(deps: InboundDeps) {
     this.#deps = deps;
-    this.#directory = new Directory(deps.table, (keys, concernsAll) => {
+    this.directory = new Directory(deps.table, (keys, concernsAll) => {
       for (const [pod, session] of this.#pods) {
         const ownPolicies = policyKey(namespaceOf(pod));
         if (
@@ -92,7 +92,7 @@ export class Sessions {
       wake,
       envoyVersion: '',
       inbound: new InboundSession(namespace, this.#deps, wake),
-      outbound: new OutboundSession(namespace, this.#directory, this.#deps, wake),
+      outbound: new OutboundSession(namespace, this.directory, this.#deps, wake),
     };
   }
 }

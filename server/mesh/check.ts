@@ -62,8 +62,9 @@ function dataPlaneFindings({ name, showClusterIps, allowChaining }: DataPlane): 
   const findings: Finding[] = [];
   if (showClusterIps !== undefined) {
     const detail =
-      "sidecars see a pod's address in their place. Calls to pods with a sidecar are still mTLS, but the first call to each pod " +
-      'needs the agent, mesh.services does not apply to ClusterIPs, and sidecars of 0.2 call in plaintext';
+      "sidecars see a pod's address in their place. This is a security problem: even a strict pod calls an endpoint without a sidecar " +
+      'in plaintext, and a call from a node can reach a port that a policy denies. Also, the first call to each pod needs the agent, ' +
+      'mesh.services does not apply to ClusterIPs, and sidecars of 0.2 call in plaintext';
     findings.push(warning('ClusterIPs that reach the sidecar', detail, showClusterIps));
   }
   if (allowChaining !== undefined) {
