@@ -29,7 +29,7 @@ export const previous: Release = {
 };
 
 /** The release whose images `scripts/build-images.sh release` builds. */
-export const lastRelease: Release = {
+const lastRelease: Release = {
   version: '0.2.0',
   commit: 'eadfc6f32e7fad8a8f0f23007fa63b21e98de835',
   schemaVersion: 7,

@@ -28,7 +28,7 @@ interface Mesh {
 }
 
 /** Why it is not proved that a sidecar enforces its pod's present policies. `reason` is that of the condition `Enforced`. */
-export interface MissingProof {
+interface MissingProof {
   readonly reason: 'Rejected' | 'AgentDisconnected' | 'StaleTable' | 'Pending';
   readonly message: string;
 }
