@@ -74,7 +74,8 @@ for (const [what, rule, expected] of [
 
 test('a wait loop ends only when the server listens, and a check fails after it has stopped', async () => {
   const pod = await addPod('strict');
-  const isOpen = () => web.shell(`busybox nc -w 9 ${pod.address} 7000 -e true 2>&1 && echo open || true`) === 'open\n';
+  const isOpen = () =>
+    web.shell(`busybox nc -w 9 ${pod.address} 7000 -e true 2>&1 && echo open || true`) === 'open\n';
   assert.equal(isOpen(), false);
   const server = start(pod, 'serve', 7000);
   await server.next();
@@ -86,7 +87,8 @@ test('a wait loop ends only when the server listens, and a check fails after it 
 
 test('the server accepts exactly the calls that start at once, and keeps no half-open socket', async () => {
   const { pod, server } = await addServer('strict');
-  for (const family of families) assert.equal(await run(web, 'crowd', pod[family], 7000, 50), 'hello');
+  for (const family of families)
+    assert.equal(await run(web, 'crowd', pod[family], 7000, 50), 'hello');
   assert.equal(pod.shell('ss -Htn state syn-recv'), '');
   server.stop();
   let accepted = 0;
@@ -103,7 +105,8 @@ test('a call succeeds although the check lost its first SYN', async () => {
 test('no SYN with data leaves the pod', async () => {
   const { pod } = await addServer('strict');
   filterAt(pod, 'tcp flags == syn meta length != { 60, 80 } counter');
-  for (const family of families) assert.equal(await run(web, 'fast_open', pod[family], 7000), 'secret');
+  for (const family of families)
+    assert.equal(await run(web, 'fast_open', pod[family], 7000), 'secret');
   const table = `at_${pod.address.replaceAll('.', '_')}`;
   shell(`! nft list table inet ${table} | grep 'packets [1-9]'`);
 });
@@ -153,13 +156,18 @@ suite('over time', { concurrency: true }, () => {
 
   const excluded = (side: string) => ({ [`sigil/exclude-${side}bound-ports`]: '7000' });
   for (const [side, addEnds] of [
-    ['out', async () => [await addPod('strict', excluded('out')), await addServer('none')] as const],
+    [
+      'out',
+      async () => [await addPod('strict', excluded('out')), await addServer('none')] as const,
+    ],
     ['in', async () => [unmeshed, await addServer('strict', excluded('in'))] as const],
   ] as const)
     test(`an answer on an excluded ${side}bound port arrives after conntrack has forgotten the half-closed connection`, async () => {
       const [client, { pod, server }] = await addEnds();
       const meshed = side === 'out' ? client : pod;
-      meshed.shell('cd /proc/sys/net/netfilter; echo 1 | tee nf_conntrack_tcp_timeout_close_wait nf_conntrack_tcp_timeout_fin_wait');
+      meshed.shell(
+        'cd /proc/sys/net/netfilter; echo 1 | tee nf_conntrack_tcp_timeout_close_wait nf_conntrack_tcp_timeout_fin_wait',
+      );
       const call = start(client, 'half_close', pod.address, 7000);
       while ((await server.next()) !== 'waiting');
       await eventually('conntrack forgets it', () =>

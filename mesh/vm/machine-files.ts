@@ -41,7 +41,9 @@ export const asSidecar = ['setpriv', `--reuid=${sidecar.uid}`, '--regid=65534', 
 /** Succeeds whether or not the tables exist. */
 export const removeRules = [
   'nft',
-  ['sigil', 'sigil_zone', 'sigil_failures'].map((name) => `table inet ${name}; delete table inet ${name}`).join('; '),
+  ['sigil', 'sigil_zone', 'sigil_failures']
+    .map((name) => `table inet ${name}; delete table inet ${name}`)
+    .join('; '),
 ];
 
 /** Returns the text of each file of `paths`. Throws INVALID_ARGUMENT for a workload that is not a virtual machine. */

@@ -69,7 +69,9 @@ export function sidecarOf(workload: MeshWorkload, settings: SidecarSettings) {
     ),
     redirect: {
       arguments: redirect?.['args'] as string[],
-      variables: Object.fromEntries(env.flatMap((one) => (one.value ? [[one.name, one.value]] : []))),
+      variables: Object.fromEntries(
+        env.flatMap((one) => (one.value ? [[one.name, one.value]] : [])),
+      ),
       keepsClientAddress: env.some((one) => one.name === 'SIGIL_POD_IPS'),
     },
   };

@@ -69,7 +69,8 @@ function problemsOf(report: NodeReport): Problem[] {
     problems.push({
       stops: 'none',
       what: 'a kernel that refuses calls to closed ports',
-      detail: 'connect() to a closed port of a meshed pod succeeds, and the connection then ends without a byte',
+      detail:
+        'connect() to a closed port of a meshed pod succeeds, and the connection then ends without a byte',
       fix: 'use a node image with the module nft_socket, or do not rely on TCP checks and wait loops for those pods',
     });
   }
@@ -77,7 +78,8 @@ function problemsOf(report: NodeReport): Problem[] {
     problems.push({
       stops: 'none',
       what: 'a kernel that keeps client addresses',
-      detail: "applications see their pod's own address in place of each client's, and connect() never fails",
+      detail:
+        "applications see their pod's own address in place of each client's, and connect() never fails",
       fix: 'use Linux 5.7 or later with the modules nft_fib_inet and nft_reject_inet, or do not trust clients by address',
     });
   }
