@@ -1,5 +1,5 @@
 // A copy records where SPIRE's database is and what it held. A server compares the two until it has served once.
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { ConfigReport } from '../../common/config/config-error.ts';
 import type { Environment } from '../../common/config/expand-env.ts';
@@ -67,11 +67,9 @@ function readAgain(place: Origin['place'], { plugins, env }: OriginHost): Promis
 /** Returns a digest of each table that is copied. The order of the rows does not matter. */
 function digestsOf(tables: SpireTables): Origin['digests'] {
   const copied = Object.entries(tables).filter(([name]) => name !== 'join_tokens');
-  const digests = copied.map(([name, rows]) => {
-    const hash = createHash('sha256');
-    for (const row of rows.map(digestOf).sort()) hash.update(row);
-    return [name, hash.digest('hex')] as const;
-  });
+  const digests = copied.map(
+    ([name, rows]) => [name, hash('sha256', rows.map(digestOf).sort().join(''))] as const,
+  );
   return Object.fromEntries(digests);
 }
 
@@ -80,5 +78,5 @@ function digestOf(row: object): string {
     if (value instanceof Uint8Array) return Buffer.from(value).toString('base64');
     return typeof value === 'bigint' ? String(value) : value;
   });
-  return createHash('sha256').update(JSON.stringify(values)).digest('base64');
+  return hash('sha256', JSON.stringify(values), 'base64');
 }
