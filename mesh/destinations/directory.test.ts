@@ -57,6 +57,13 @@ test("Directory.planFor prefetches all Services in a small cluster, and only the
   assert.deepEqual(directory.planFor('shop'), { prefetched: ['[fd00::1]:80'], onDemand: [] });
 });
 
+test('Directory.planFor prefetches a Service with very many SPIFFE IDs only for its own namespace', () => {
+  const accounts = Array.from({ length: 65 }, (_, at) => `account-${at}`);
+  const { directory } = directoryOf([rowOf('10.96.1.1', 80, accounts, 'bank')]);
+  assert.deepEqual(directory.planFor('bank').prefetched, ['10.96.1.1:80']);
+  assert.deepEqual(directory.planFor('shop'), { prefetched: [], onDemand: ['10.96.1.1:'] });
+});
+
 test("Directory.findPeers uses mTLS for a pod address in the caller's scope, except on its plaintext ports", () => {
   const { directory } = directoryOf([
     podRowOf('10.0.0.1', 'db', '25,90-99'),

@@ -15,6 +15,8 @@ interface ServicePlan {
 export const maxPrefetched = 200;
 /** In a larger cluster, only this many of the sidecar's own namespace are prefetched. */
 const maxPrefetchedOfNamespace = 100;
+/** A Service of another namespace with more SPIFFE IDs is not prefetched, so that it costs only the sidecars that call it. */
+const maxPrefetchedIds = 64;
 
 /** Indexes the mesh destination table for a node's sidecars. A pod change takes constant time, unless a headless Service selects the pod. */
 export class Directory {
@@ -61,10 +63,11 @@ export class Directory {
     const all = [
       ...this.#destinations.values().filter((one) => this.#table.isInScope(namespace, one)),
     ];
+    const isOwn = (one: Destination) => one.namespace === namespace;
     const prefetched = new Set(
       all.length <= maxPrefetched
-        ? all
-        : all.filter((one) => one.namespace === namespace).slice(0, maxPrefetchedOfNamespace),
+        ? all.filter((one) => isOwn(one) || one.spiffe_ids.length <= maxPrefetchedIds)
+        : all.filter(isOwn).slice(0, maxPrefetchedOfNamespace),
     );
     return {
       prefetched: [...prefetched].map(({ address, port }) => hostAndPort(address, port)).sort(),

@@ -149,3 +149,12 @@ test('the status warns of a policy with more than 2,000 grants', async (t) => {
   await apply(withCallers(21));
   assert.match((await status()).warnings.join(), /allows 2100 pairs of caller and port/);
 });
+
+test('a namespace with many policies does not delay the status of another', async (t) => {
+  const { apply, clock, cluster } = await meshWorld(t);
+  const many = Array.from({ length: 120 }, (_, at) => meshPolicy(`bank/p${at}`, []));
+  await apply(...many, policyOf(1, 80));
+  await clock.advance(20_000);
+  const writes = cluster.requests.filter((one) => one.endsWith('/status'));
+  assert.deepEqual([writes.findIndex((one) => one.includes('/shop/')), writes.length], [50, 121]);
+});

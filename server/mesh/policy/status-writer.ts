@@ -25,15 +25,14 @@ export class StatusWriter {
     this.#clock = clock;
   }
 
-  /** Rejects with the first failure. That namespace is tried again by the next call, after all others. */
+  /** Rejects with the first failure. A namespace that fails, or has too many writes, continues in the next call, after all others. */
   async write(signal: AbortSignal): Promise<void> {
     const { policies, sidecars } = this.#mesh;
     for (const namespace of sidecars.changedNamespaces()) policies.staleStatuses.add(namespace);
     for (const namespace of [...policies.staleStatuses]) {
       policies.staleStatuses.delete(namespace);
       try {
-        for (const { name } of policies.of(namespace))
-          await this.#writeOne(namespace, name, signal);
+        await this.#writeSome(namespace, signal);
       } catch (error) {
         policies.staleStatuses.add(namespace);
         if (!(error instanceof KubeApiError && error.status === 404)) throw error;
@@ -41,13 +40,25 @@ export class StatusWriter {
     }
   }
 
-  async #writeOne(namespace: string, name: string, signal: AbortSignal): Promise<void> {
+  async #writeSome(namespace: string, signal: AbortSignal): Promise<void> {
+    const { policies } = this.#mesh;
+    let writes = 0;
+    for (const { name } of policies.of(namespace)) {
+      if (await this.#writeOne(namespace, name, signal)) writes++;
+      if (writes < maxWritesPerTurn) continue;
+      policies.staleStatuses.add(namespace);
+      return;
+    }
+  }
+
+  /** Returns false if the stored status is current. */
+  async #writeOne(namespace: string, name: string, signal: AbortSignal): Promise<boolean> {
     const { objects, policies } = this.#mesh;
     if (objects.podsByNamespace.of(namespace).size > maxPodsPerTurn) await nextTurn();
     // Both are looked up again, because the policy may have changed during an earlier write.
     const object = policies.findObject(namespace, name);
     const policy = policies.of(namespace).find((one) => one.name === name);
-    if (object === undefined || policy === undefined) return;
+    if (object === undefined || policy === undefined) return false;
     const found = policyStatus(this.#mesh, policy, objects.podsByNamespace.of(namespace));
     const stored = [object.status?.['conditions']].flat().filter(isJsonObject);
     const now = new Date(this.#clock.now()).toISOString().replace(/\.\d+/, '');
@@ -60,10 +71,12 @@ export class StatusWriter {
         ] ?? now,
     }));
     const status = { ...found, conditions };
-    if (isDeepStrictEqual(status, object.status)) return;
+    if (isDeepStrictEqual(status, object.status)) return false;
     const path = `${meshPoliciesPath(namespace)}/${name}/status`;
     await this.#client.mergePatch(path, { status }, signal);
+    return true;
   }
 }
 
 const maxPodsPerTurn = 500;
+const maxWritesPerTurn = 50;
