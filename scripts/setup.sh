@@ -51,7 +51,7 @@ peers_of() {
     postgres) echo postgres pgbouncer ;;
     local) echo envoy postgres ;;
     attestors) echo attestor-tools ;;
-    clouds) echo spire spire-plugin attestor-tools moto ;;
+    clouds) echo spire spire-plugin attestor-tools moto postgres ;;
     clients) echo clients h2load ;;
     compose) echo docker images envoy ;;
     spire) echo spire vault goclients test-plugin spiffe-helper pebble attestor-tools postgres mariadb envoy ;;

@@ -116,9 +116,14 @@ export class Policies {
     return decide([...this.#current.values()], target, call);
   }
 
-  /** Returns true if a sidecar that lags may still let the call pass. */
-  wasAllowed(target: Target, call: Call): boolean {
-    return this.#recent.some((policies) => decide(policies, target, call) !== 'denied');
+  /** Checks what a sidecar accepts. It must pass whatever fails, so it allows for policies and labels that lag. */
+  findWrongAcceptance(targets: readonly Target[], accepted: readonly Call[]): string | undefined {
+    const wasAllowed = (call: Call) =>
+      this.#recent.some((policies) =>
+        targets.some((target) => decide(policies, target, call) !== 'denied'),
+      );
+    const wrong = accepted.find((call) => !wasAllowed(call));
+    return wrong && `accepts ${describeCall(wrong)}, which no policy allowed`;
   }
 
   forgetOldPolicies(): void {

@@ -1,5 +1,4 @@
 import { seededRandom } from '../testkit/random.ts';
-import { findWrongAcceptance } from './checks/policies.ts';
 import { InvariantChecker } from './invariant-checker.ts';
 import { ClusterApi } from './cluster-api.ts';
 import { Cluster } from './cluster.ts';
@@ -143,7 +142,10 @@ export class World {
       };
       void sidecar.follow({
         peers: (address, peers) => report(cluster.findPeerViolation(address, peers)),
-        inbound: () => report(findWrongAcceptance(cluster, sidecar)),
+        inbound: () =>
+          report(
+            cluster.policies.findWrongAcceptance(sidecar.recentTargets, sidecar.inbound.accepted),
+          ),
       });
     }
   }

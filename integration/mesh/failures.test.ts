@@ -18,7 +18,7 @@ function start(pod: LabPod, ...words: (string | number)[]) {
   const program = new URL('failure-peer.py', import.meta.url).pathname;
   const child = pod.spawn('python3', '-S', program, ...words.map(String));
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
-  const next = async () => (await lines.next()).value as string | undefined;
+  const next = async () => (await lines.next()).value;
   return { next, proceed: () => child.stdin.write('\n'), stop: () => child.kill() };
 }
 const run = (pod: LabPod, ...words: (string | number)[]) => start(pod, ...words).next();

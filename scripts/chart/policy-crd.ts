@@ -36,8 +36,9 @@ const header = '# Generated from mesh/policy/schema.ts by `npm run generate:mani
 
 /** Rewrites a JSON Schema into the subset that an API server accepts. */
 function toKubernetes(given: Schema): Schema {
+  const { forms, ...schema } = given;
   // A default would be written into the stored object.
-  const { default: _, forms, ...schema } = given;
+  delete schema['default'];
   for (const key of ['items', 'additionalProperties'])
     if (typeof schema[key] === 'object') schema[key] = toKubernetes(schema[key] as Schema);
   if (typeof schema['pattern'] === 'string')

@@ -3,14 +3,6 @@ import { plaintext } from '../names.ts';
 import { connections, describeCall, requests, type Call } from '../policies.ts';
 import type { Sidecar } from '../sidecar.ts';
 
-/** Checks what a sidecar accepts. It must pass whatever fails, so it allows for policies and labels that lag. */
-export function findWrongAcceptance({ policies }: Cluster, sidecar: Sidecar): string | undefined {
-  const wrong = sidecar.inbound.accepted.find(
-    (call) => !sidecar.recentTargets.some((target) => policies.wasAllowed(target, call)),
-  );
-  return wrong && `accepts ${describeCall(wrong)}, which no policy allowed`;
-}
-
 /** Checks a sidecar that should be up to date against today's policies. */
 export function findPolicyViolation(
   cluster: Cluster,
