@@ -13,8 +13,8 @@ import { eventually, when } from '../harness/poll.ts';
 import type { LabPod } from './lab-network.ts';
 import { Lab } from './lab.ts';
 
-/** The ports of the application: HTTP with and without `sigil/http-ports`, and three that a sidecar might have used. */
-const httpPorts = [8080, 8081, 15025, 15037, 15039];
+/** The ports of the application: HTTP with and without `sigil/http-ports`, and four that a sidecar might have used. */
+const httpPorts = [8080, 8081, 15020, 15025, 15037, 15039];
 const grpcPort = 9000;
 
 /** Prints each request that it gets as a line of JSON. */
@@ -132,7 +132,8 @@ for (const [who, from] of [
   ['a denied identity', () => denied],
 ] as const) {
   test(`${who} delivers nothing to a port of the application or of the inbound listener`, async () => {
-    const ports = [...httpPorts, grpcPort, 15001, 15006, 15038];
+    const closedPort = 7;
+    const ports = [...httpPorts, grpcPort, closedPort, 15001, 15006, 15038];
     const all = () =>
       Promise.all(
         ports.flatMap((port) => [
