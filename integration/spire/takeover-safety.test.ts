@@ -307,6 +307,8 @@ await withPostgres('a copy of a SPIRE server that still runs', (postgres) => {
       await setup.takeover('-config', sigil.configPath, '-spireConfig', setup.spire.configPath);
       await setup.sql('DELETE FROM ca_journals');
       assert.match(await refusalOf(sigil), /has changed since the takeover, in ca_journals/);
+      await setup.sql('UPDATE migrations SET version = 26');
+      assert.match(await refusalOf(sigil), /has changed since the takeover, in its schema/);
       await setup.sql('DROP SCHEMA public CASCADE');
       await sigil.start();
       await sigil.process.printed(/Failed to compare the copy with SPIRE's database/);

@@ -5,7 +5,7 @@ import { ConfigReport } from '../../common/config/config-error.ts';
 import type { Environment } from '../../common/config/expand-env.ts';
 import { loadConfigFile } from '../../common/config/load-config.ts';
 import { decodePlugins, type PluginBlock } from '../../common/config/plugins.ts';
-import { SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import { readSpireFile } from '../datastore/sqlite/takeover.ts';
 import { originMarkId, type SpireTables } from '../datastore/takeover.ts';
@@ -42,6 +42,8 @@ export async function checkOrigin(markData: Uint8Array, host: OriginHost): Promi
   try {
     found = digestsOf(await readAgain(place, host));
   } catch (error) {
+    // The database answers, but no longer has a schema that a takeover reads.
+    if (hasCode(error, 'FAILED_PRECONDITION')) throw changedIn('its schema');
     host.log.warn(
       "Failed to compare the copy with SPIRE's database; later changes there are lost",
       { error },
@@ -49,10 +51,13 @@ export async function checkOrigin(markData: Uint8Array, host: OriginHost): Promi
     return;
   }
   const changed = Object.keys(digests).filter((table) => digests[table] !== found[table]);
-  if (changed.length === 0) return;
-  throw new SpiffeError(
+  if (changed.length > 0) throw changedIn(changed.join(', '));
+}
+
+function changedIn(what: string): SpiffeError {
+  return new SpiffeError(
     'FAILED_PRECONDITION',
-    `SPIRE's database has changed since the takeover, in ${changed.join(', ')}: stop every spire-server and run "sigil-server takeover" again`,
+    `SPIRE's database has changed since the takeover, in ${what}: stop every spire-server and run "sigil-server takeover" again`,
   );
 }
 
