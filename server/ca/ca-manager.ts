@@ -23,7 +23,7 @@ import { jwtKind, withKeys, type PublishUpstream } from './jwt-kind.ts';
 import { spireProfile, type CertificateProfile } from './profile.ts';
 import { Rotation, type RotationHost } from './rotation.ts';
 import { bundleGraceMs } from './schedule.ts';
-import { inTurn, type TurnLease } from './turns.ts';
+import { confirmTurn, inTurn, type TurnLease } from './turns.ts';
 import type { UpstreamAuthority } from './upstream-authority.ts';
 import { RootAges, mergeUpstreamKeys, withAges } from './upstream-bundle.ts';
 import { UpstreamClient } from './upstream-client.ts';
@@ -415,6 +415,7 @@ export class CaManager {
       log,
       publishDelayMs: delay,
       isEphemeral,
+      confirmTurn: () => confirmTurn(this.#options.lease),
     };
   }
 

@@ -16,6 +16,8 @@ export interface RotationHost extends SlotKeysHost {
   readonly clock: Clock;
   /** How long an authority must have been in the bundle before it signs. */
   readonly publishDelayMs: number;
+  /** Throws if another server with the same keys has taken over meanwhile. */
+  readonly confirmTurn: () => Promise<void>;
 }
 
 /**
@@ -124,11 +126,13 @@ export class Rotation<T extends Authority> {
     const slot: Slot = active?.slot === 'A' ? 'B' : 'A';
     // A prepared authority loses its key now. A key service may replace the key even if the call fails.
     this.dropPrepared();
+    await this.#host.confirmTurn();
     const key = await this.#keys.create(slot);
     const created = await this.#rules.create(key, clock.now());
     const signsFromMs = await this.#publish(created);
     const place = { slot, key, signsFromMs, status: 'prepared' as const };
     const prepared = this.#rules.place(created.authority, place);
+    await this.#host.confirmTurn();
     await journal.record(this.#rules.kind, [this.#entryOf(prepared)], clock.now());
     this.#next = prepared;
     log.info('Authority prepared', this.#logFields(prepared));
@@ -237,6 +241,7 @@ export class Rotation<T extends Authority> {
         next,
         trust === 'tainted' ? 'it is tainted' : this.#rules.whyUnknown(bundle, next),
       );
+      if (trust !== 'tainted') this.#keys.keep(next.key);
       this.#next = undefined;
       return;
     }
@@ -260,6 +265,8 @@ export class Rotation<T extends Authority> {
   async #replaceFutureDated(): Promise<void> {
     if (this.#next?.status === 'prepared' && this.#isFutureDated(this.#next)) {
       this.#logDrop(this.#next, 'it is dated in the future');
+      // The clock may be behind instead.
+      this.#keys.keep(this.#next.key);
       this.#next = undefined;
     }
     const current = this.#current;

@@ -50,6 +50,32 @@ test('CaManager logs the authorities that it drops, and keeps their keys through
   );
 });
 
+test('CaManager keeps the key of a prepared CA that seems to be from the future', async () => {
+  const { clock, keys, log, start } = setUp();
+  const first = await start();
+  clock.jump(hourMs);
+  const { key } = await first.prepare('x509').then(() => first.x509.next!);
+  clock.jump(-hourMs);
+  await (await start()).prepare('x509');
+  await (await start()).prepare('x509');
+  assert.match(log.lines.join(), /Dropping an authority.*dated in the future/);
+  assert.equal(keys.getKey(key.id), key);
+});
+
+test('CaManager replaces no key after it has lost its turn to another server', async () => {
+  const { keys, start } = setUp();
+  let isHeld = true;
+  const done = () => Promise.resolve();
+  const manager = await start({
+    lease: { isHeld, poll: done, release: done, isStillHeld: () => Promise.resolve(isHeld) },
+  });
+  await manager.prepare('x509');
+  const before = keys.getKeys();
+  isHeld = false;
+  await assert.rejects(manager.prepare('x509'), /another server is changing/);
+  for (const key of before) assert.equal(keys.getKey(key.id), key);
+});
+
 test('CaManager returns to its CA after a start with a clock that was days ahead', async () => {
   const { clock, start } = setUp();
   const known = (await start()).x509.current?.authorityId;
