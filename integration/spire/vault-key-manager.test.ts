@@ -210,12 +210,15 @@ test('a server is not healthy during an outage of Vault, and recovers without an
     await server.process.printed(/Failed to sign with the key service.*Vault POST transit\/sign/);
     assert.match(await metrics(), /^spire_server_key_manager_signing_failing\S* 1$/m);
     assert.match((await server.cli('healthcheck')).stderr, /NOT_SERVING/);
-    const isOk = async (path: string) => (await fetch(`http://127.0.0.1:${healthPort}/${path}`)).ok;
-    await eventually('the server is not ready', async () => when(!(await isOk('ready'))));
-    assert.ok(await isOk('live'));
+    const namesFailure = async () => {
+      const answer = await fetch(`http://127.0.0.1:${healthPort}/ready`);
+      assert.ok(answer.ok);
+      return /failed to sign/.test(await answer.text());
+    };
+    await eventually('the health check names the failure', async () => when(await namesFailure()));
 
     relay.isDown = false;
-    await eventually('the server is ready again', async () => when(await isOk('ready')));
+    await eventually('the server signs again', async () => when(!(await namesFailure())));
     assert.match(await metrics(), /^spire_server_key_manager_signing_failing\S* 0$/m);
     assert.deepEqual([(await server.cli('healthcheck')).code, (await mint()).code], [0, 0]);
     server.process.kill('SIGTERM');

@@ -131,7 +131,8 @@ test('rpcMetrics creates the instruments of a method once', async () => {
 test('serverChecks reports not ready with the reason, but live, during an outage', async () => {
   const checks = serverChecks({
     hasBundle: () => false,
-    checkSigner: () => Promise.resolve(),
+    checkSigner: () => undefined,
+    checkKeys: () => Promise.reject(new Error('sealed')),
     rotationFailure: () => new Error('disk full'),
     datastoreFailure: () => undefined,
     pingDatastore: () => Promise.reject(new Error('locked')),
@@ -145,7 +146,7 @@ test('serverChecks reports not ready with the reason, but live, during an outage
   const broken = (err: string) => ({ live: true, ready: false, readyDetails: { err } });
   assert.deepEqual(states, {
     server: broken('bundle not found'),
-    'server.ca': { live: true, ready: true },
+    'server.ca': { ...broken('sealed'), ready: true },
     'server.ca.rotator': broken('disk full'),
     'catalog.datastore': broken('locked'),
   });
@@ -154,7 +155,8 @@ test('serverChecks reports not ready with the reason, but live, during an outage
 test('serverChecks reports a known outage without pinging the database', async () => {
   const checks = serverChecks({
     hasBundle: () => true,
-    checkSigner: () => Promise.resolve(),
+    checkSigner: () => undefined,
+    checkKeys: () => Promise.resolve(),
     rotationFailure: () => undefined,
     datastoreFailure: () => 'database is not reachable',
     pingDatastore: () => Promise.reject(new Error('was asked')),
@@ -188,7 +190,8 @@ test('serverChecks reports not ready after 3 s when the database hangs', async (
   const clock = new FakeClock();
   const checks = serverChecks({
     hasBundle: () => true,
-    checkSigner: () => Promise.resolve(),
+    checkSigner: () => undefined,
+    checkKeys: () => Promise.resolve(),
     rotationFailure: () => undefined,
     datastoreFailure: () => undefined,
     pingDatastore: () => new Promise(() => undefined),

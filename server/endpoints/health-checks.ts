@@ -5,8 +5,10 @@ import type { CheckState } from '../../common/http/health.ts';
 interface ServerHealth {
   /** Whether the server has its own bundle. */
   readonly hasBundle: () => boolean;
-  /** Throws while nothing can be signed. */
-  readonly checkSigner: () => Promise<void>;
+  /** Throws while no CA may sign. */
+  readonly checkSigner: () => void;
+  /** Rejects while the key manager does not sign. */
+  readonly checkKeys: () => Promise<void>;
   /** Why the last rotation of the CA failed. */
   readonly rotationFailure: () => unknown;
   /** Why the last poll of the datastore failed. */
@@ -16,8 +18,8 @@ interface ServerHealth {
 }
 
 /**
- * Returns the health checks, under SPIRE's names. Unlike in SPIRE, a database outage, a failed
- * rotation or a failed signature makes the server not ready but leaves it live, because a restart would fix none of them.
+ * Returns the health checks, under SPIRE's names. Unlike in SPIRE, a database outage or a failed
+ * rotation makes the server not ready but leaves it live, because a restart would fix neither.
  */
 export function serverChecks(
   health: ServerHealth,
@@ -26,13 +28,24 @@ export function serverChecks(
     server: check(() => {
       if (!health.hasBundle()) throw new Error('bundle not found');
     }),
-    'server.ca': check(() => inTime(health.checkSigner(), 'the key manager', health.clock)),
+    'server.ca': () => checkCa(health),
     'server.ca.rotator': check(() => {
       const failure = health.rotationFailure();
       if (failure !== undefined) throw new Error(messageOf(failure));
     }),
     'catalog.datastore': check(() => checkDatastore(health)),
   };
+}
+
+/**
+ * A key service fails for all servers at once. If none were ready, agents would get no bans and no policies. So its
+ * failure shows only in the details.
+ */
+async function checkCa({ checkSigner, checkKeys, clock }: ServerHealth): Promise<CheckState> {
+  const signer = await check(checkSigner)();
+  if (!signer.ready) return signer;
+  const keys = await check(() => inTime(checkKeys(), 'the key manager', clock))();
+  return { ...keys, ready: true };
 }
 
 async function checkDatastore(health: ServerHealth): Promise<void> {

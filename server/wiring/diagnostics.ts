@@ -41,11 +41,9 @@ export function healthChecks(
 ): ReturnType<typeof serverChecks> {
   return serverChecks({
     hasBundle: () => bundles.has(config.trustDomain),
-    checkSigner() {
-      ca.x509.signer();
-      // These checks run every 5 s, and a key service bills each signature.
-      return ca.checkKeys(30_000);
-    },
+    checkSigner: () => void ca.x509.signer(),
+    // These checks run every 5 s, and a key service bills each signature.
+    checkKeys: () => ca.checkKeys(30_000),
     rotationFailure: () => ca.failure,
     datastoreFailure: () => contact.failure,
     pingDatastore: () => store.changes.revision(),
