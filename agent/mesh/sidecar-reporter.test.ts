@@ -33,7 +33,7 @@ function start(t: TestContext) {
   return { reporter, state, attemptsWithin };
 }
 
-test('SidecarReporter sends a burst of changes once, and an unchanged report only on request or after five minutes', async (t) => {
+test('SidecarReporter sends a burst of changes once, confirms it, and repeats it on request and after five minutes', async (t) => {
   const { reporter, state, attemptsWithin } = start(t);
   assert.deepEqual(await attemptsWithin(1_000), ['a']);
   for (const digest of ['b', 'c']) {
@@ -45,6 +45,7 @@ test('SidecarReporter sends a burst of changes once, and an unchanged report onl
   assert.deepEqual(await attemptsWithin(1_000), []);
   reporter.repeat();
   assert.deepEqual(await attemptsWithin(1_000), ['c']);
+  assert.deepEqual(await attemptsWithin(60_000), ['c']);
   assert.deepEqual(await attemptsWithin(sidecarReportMs), ['c']);
 });
 

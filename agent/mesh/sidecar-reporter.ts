@@ -43,15 +43,15 @@ export class SidecarReporter {
       const report = read();
       const text = JSON.stringify(report);
       if (text === this.#sent && clock.monotonic() < dueMs) continue;
+      dueMs = clock.monotonic() + (text === this.#sent ? sidecarReportMs : confirmMs);
       this.#sent = text;
-      dueMs = clock.monotonic() + sidecarReportMs;
       if (report === undefined) continue;
       try {
         await send(report, signal);
       } catch (error) {
         log.debug('Failed to report the state of sidecars', { error });
         // A server of 0.3 lacks the method.
-        if (!hasCode(error, 'UNIMPLEMENTED')) dueMs = clock.monotonic() + retryMs;
+        dueMs = clock.monotonic() + (hasCode(error, 'UNIMPLEMENTED') ? sidecarReportMs : retryMs);
       }
     }
   }
@@ -59,3 +59,5 @@ export class SidecarReporter {
 
 const coalesceMs = 500;
 const retryMs = 3_000;
+/** Servers order reports by their own clocks, so a change that went to a server whose clock is behind is sent once more. */
+const confirmMs = 10_000;

@@ -1,6 +1,7 @@
 // What the user of the namespace `evil` can do with objects that an API server accepts, and with a sidecar of their own.
 import type { ConnectionTotal } from '../../mesh/connections/connection-total.ts';
 import { readAccessLog } from '../../mesh/xds/access-log.ts';
+import type { SidecarState } from '../../mesh/xds/sidecar-report.ts';
 import { envoy } from '../../proto/gen/envoy-mesh.js';
 import type { TestObject } from '../server/registrar.ts';
 import { meshPod, meshPolicy, meshService, type meshWorld } from './mesh-world.ts';
@@ -9,6 +10,8 @@ import { idOf } from './mesh.ts';
 /** The cluster as one namespace uses it. `agent` is that of node n1. */
 export type Tenant = Awaited<ReturnType<typeof meshWorld>> & {
   readonly agent: { add(total: ConnectionTotal): void };
+  /** What the sidecars of n1 have told the agent. */
+  readonly sidecars: SidecarState[];
   readonly random: (bound: number) => number;
 };
 
@@ -108,6 +111,18 @@ export const hostileActions: readonly ((evil: Tenant) => unknown)[] = [
       // The agent also gets reports of pods that are gone at once.
       agent.add({ ...total, pod: `evil/gone-${at}` });
     }
+  },
+
+  function rejectPolicies({ put, putPolicy, sidecars, random }) {
+    put(meshPod('evil/stubborn-1'));
+    for (let at = 0; at < 200; at++) putPolicy(meshPolicy(`evil/p${at}`, [], { podSelector: {} }));
+    const text = oddText(random).repeat(10_000);
+    sidecars.push({
+      pod: 'evil/stubborn-1',
+      envoy_version: text,
+      accepted_policies: text,
+      rejection: text,
+    });
   },
 
   function floodEvents({ put }) {

@@ -8,6 +8,8 @@ import { defaultLimits } from '../../common/rpc/limits.ts';
 import { meshService as api } from '../../common/rpc/services/server-mesh.ts';
 import { policyKey } from '../../mesh/destinations/table.ts';
 import { selectPolicies } from '../../mesh/policy/decision.ts';
+import { digestOfPolicies } from '../../mesh/policy/digest.ts';
+import { meshPoliciesPath } from '../../mesh/policy/resource.ts';
 import { grantsOf } from '../../mesh/policy/grants.ts';
 import { withCliFixture, type CliFixture } from '../cli-fixture.ts';
 import { hostileActions, logEntry, type Tenant } from './hostile-namespace.ts';
@@ -25,10 +27,11 @@ import { knownConnections } from '../../server/mesh/observations/connections.ts'
 const apps = ['web', 'orders', 'db'];
 
 for (const seed of [1, 2, 3]) {
-  test(`a hostile namespace changes no row, grant or report of another (seed ${seed})`, async (t) => {
+  test(`a hostile namespace changes no row, grant, status or report of another (seed ${seed})`, async (t) => {
     const alone = await play(t, seed, []);
     assert.match(alone.commands.join(), /serviceAccount: /);
     assert.ok(alone.rows.length > apps.length && alone.events.length > 0);
+    assert.match(JSON.stringify(alone.statuses), /"enforcedPods":1/);
     assert.deepEqual(await play(t, seed, hostileActions), alone);
   });
 }
@@ -50,6 +53,8 @@ async function play(t: TestContext, seed: number, hostile: typeof hostileActions
     await action?.(evil);
     call(shop);
     change(shop);
+    await world.clock.advance(100);
+    acceptPolicies(shop);
     await world.clock.advance(11_000);
   }
   const { mesh } = world;
@@ -88,7 +93,7 @@ async function startCluster(t: TestContext) {
   const ending = new AbortController();
   void agent.run(ending.signal).catch(() => undefined);
   t.after(() => ending.abort());
-  return { ...world, agent };
+  return { ...world, agent, sidecars: [] };
 }
 
 function call({ random, agent, clock }: Tenant): void {
@@ -107,6 +112,18 @@ function change({ random, put, putPolicy }: Tenant): void {
   const mode = ['none', 'permissive', 'strict'][random(3)] ?? '';
   put(deploymentPod(`shop/${app}-2`, { mode, address: `10.0.1.${apps.indexOf(app)}` }));
   putPolicy(meshPolicy(`shop/${app}`, [{ from: [{ serviceAccount: caller }] }]));
+}
+
+/** The first pod of each application accepts its policies, and the agent reports all sidecars of the node. */
+function acceptPolicies({ mesh, sidecars }: Tenant): void {
+  const policies = mesh.builder.table.get(policyKey('shop'))?.enforced?.policies ?? [];
+  const own = apps.map((app) => ({
+    pod: `shop/${app}-1`,
+    envoy_version: '1.40.2',
+    accepted_policies: digestOfPolicies(selectPolicies(policies, { app })),
+    rejection: '',
+  }));
+  mesh.sidecars.record('uid-n1', { sidecars: [...sidecars, ...own], is_table_stale: false });
 }
 
 async function shopCommands(run: CliFixture['run']): Promise<string[]> {
@@ -147,6 +164,7 @@ function stateOfShop({ mesh, cluster, metrics }: Awaited<ReturnType<typeof start
         !key.endsWith('/evil') && (pod ?? destination)?.namespace !== 'evil',
     ),
     grants: apps.map((app) => grantsOf(selectPolicies(policies, { app }))),
+    statuses: apps.map((app) => cluster.find(meshPoliciesPath(''), `shop/${app}`)?.status),
     connections: knownConnections(mesh, ({ from, to }) =>
       [from, to].every(({ name }) => !name.startsWith('evil/')),
     ),

@@ -11,7 +11,7 @@ export const maxNamespaceBytes = 32 * 1024 * 1024;
 const maxIdBytes = 256 * 1024;
 
 export const overBudgetCause =
-  'sidecars call it in plaintext, because its SPIFFE IDs exceed 256 KiB or the Services of its namespace exceed 32 MiB of the destination table';
+  'sidecars call its ClusterIP, if it has one, in plaintext, because its SPIFFE IDs exceed 256 KiB or the Services of its namespace exceed 32 MiB of the destination table';
 
 /** Estimates the size of a table row with these SPIFFE IDs. */
 export function rowBytes(ids: Iterable<string>): number {

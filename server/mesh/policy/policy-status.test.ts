@@ -121,6 +121,14 @@ test('a strict pod whose sidecar has not started does not hold up the condition'
   assert.partialDeepStrictEqual(await status(), { status: 'True', enforcedPods: 1 });
 });
 
+test('a pod whose sidecar has not started holds up the condition while its agent is cut off', async (t) => {
+  const { report, status, after } = await shop(t);
+  const far = { mode: 'strict', isReady: false, address: '10.0.0.9', spec: { nodeName: 'n2' } };
+  await after(objectOf('Node', 'n2'), meshPod('shop/orders-far', far));
+  report();
+  assert.partialDeepStrictEqual(await status(), { reason: 'AgentDisconnected', enforcedPods: 1 });
+});
+
 test('a change that 200 sidecars accept one by one costs a few writes of the status', async (t) => {
   const { report, status, apply, clock, keys, writes } = await shop(t, 200);
   report();

@@ -35,18 +35,12 @@ export function findEnforcementGap({ sidecar }: Pod): string | undefined {
     : undefined;
 }
 
-/** Returns false for a pod that accepts no connection yet, and gets the present policies before it does. It needs no proof. */
-export function mayAcceptCalls({ sidecar, addresses }: Pod): boolean {
-  if (sidecar === undefined || sidecar.hasStarted) return true;
-  return !sidecar.waitsForPolicy && addresses.length > 0;
-}
-
 /** Computes a policy's status: the pods that it selects, those whose sidecars have accepted it, and warnings where it is not fully effective. */
 export function policyStatus(mesh: StatusMesh, policy: Policy, all: Iterable<Pod>): PolicyStatus {
   const pods = [...all].filter(({ labels }) => matchesRequirements(policy.selector, labels));
   const enforceable = pods.filter((pod) => findEnforcementGap(pod) === undefined);
   const gaps = describePods(pods, findEnforcementGap);
-  const running = enforceable.filter(mayAcceptCalls);
+  const running = enforceable.filter((pod) => mesh.sidecars.needsProof(pod));
   const proofs = new Map(running.map((pod) => [pod, mesh.sidecars.findMissingProof(pod)]));
   const unproved = policy.isEnforcing ? running.filter((pod) => proofs.get(pod)) : [];
   const unprovedLines = describePods(unproved, (pod) => proofs.get(pod)?.message);

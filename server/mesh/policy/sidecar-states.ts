@@ -72,10 +72,21 @@ export class SidecarStates {
     return this.#isOwnTableStale || this.#findReport(pod.node)?.is_table_stale === true;
   }
 
+  /** Returns false for a pod that accepts no connection yet, and will get the present policies before it does. */
+  needsProof(pod: Pod): boolean {
+    const { sidecar, addresses, node } = pod;
+    if (sidecar === undefined || sidecar.hasStarted) return true;
+    if (addresses.length === 0) return false;
+    // An agent that is cut off would give a starting sidecar its old policies.
+    return !sidecar.waitsForPolicy || this.#findReport(node)?.is_table_stale !== false;
+  }
+
   /** Returns undefined if the sidecar has accepted the present generation of each enforcing policy that selects its pod. */
   findMissingProof(pod: Pod): MissingProof | undefined {
     const { observations, clock } = this.#mesh;
     const state = this.find(pod);
+    // This server might not even know the pod's present labels.
+    if (this.#isOwnTableStale) return { reason: 'StaleTable', message: staleTableMessage };
     if (state?.accepted_policies === this.#wantedDigest(pod)) return undefined;
     if (!hasHeartbeat(observations, pod.node, clock.now()))
       return { reason: 'AgentDisconnected', message: 'its agent is connected to no server' };

@@ -2,7 +2,7 @@ import { selectPolicies } from '../../../mesh/policy/decision.ts';
 import type { ClusterMesh } from '../cluster-mesh.ts';
 import type { Pod } from '../model/facts.ts';
 import { knownConnections } from '../observations/connections.ts';
-import { findEnforcementGap, findOpenStart, mayAcceptCalls } from '../policy/policy-status.ts';
+import { findEnforcementGap, findOpenStart } from '../policy/policy-status.ts';
 import { isOutbound } from './connection-log.ts';
 import { plainAccess, unprotectedPorts, wantedMode } from './pod-mesh-status.ts';
 
@@ -40,6 +40,6 @@ function findPolicyWarning({ policies, sidecars }: ClusterMesh, pod: Pod): strin
     return undefined;
   const gap = findEnforcementGap(pod);
   if (gap !== undefined) return `its policies are not enforced: ${gap}`;
-  const missing = mayAcceptCalls(pod) ? sidecars.findMissingProof(pod) : undefined;
+  const missing = sidecars.needsProof(pod) ? sidecars.findMissingProof(pod) : undefined;
   return missing ? `its policies may not be enforced: ${missing.message}` : findOpenStart(pod);
 }
