@@ -46,6 +46,7 @@ export function stateForGrants(cluster: string): EnvoyMessage[] {
     sharedValue(stateKeys.call, `${readState(stateKeys.caller)} %DOWNSTREAM_LOCAL_PORT%;`),
     sharedValue(stateKeys.ownId, '%DOWNSTREAM_LOCAL_URI_SAN%'),
     sharedValue(stateKeys.cluster, cluster),
+    // An internal connection has no addresses. From these keys, the grants listener restores those of the real one.
     sharedValue('envoy.filters.listener.original_dst.local_ip', '%DOWNSTREAM_LOCAL_ADDRESS%'),
     sharedValue('envoy.filters.listener.original_dst.remote_ip', '%DOWNSTREAM_REMOTE_ADDRESS%'),
   ];
@@ -89,7 +90,10 @@ export function callerWithoutMtls(
   );
 }
 
-/** Decides whether the application sees the client's address. The rules say so by the port that they redirect to. */
+/**
+ * Decides whether the application sees the client's address. The rules say so by redirecting to one of the two highest of
+ * the four inbound ports. All have five digits, so they can be compared as text.
+ */
 function keepsClientAddress(): string {
   return `filter_state['${stateKeys.ownPort}'] >= b'${sidecar.ports.inboundAsClient}'`;
 }

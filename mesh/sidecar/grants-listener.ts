@@ -21,7 +21,8 @@ import { sidecar } from './sidecar.ts';
 
 /**
  * Returns an internal listener with a filter chain for each grant. A connection that matches no active grant is closed
- * before the application sees it. A retired grant keeps its open connections and gets no new ones.
+ * before the application sees it. A retired grant keeps its open connections and gets no new ones. `isInline` selects
+ * the form of 0.3, in which each chain holds its whole filter, for a sidecar that got it from an agent of 0.3.
  *
  * Envoy closes the connections of a chain that is removed or whose bytes change, and all connections if anything but
  * chains and matcher changes. So later versions of Sigil must serve the same bytes.

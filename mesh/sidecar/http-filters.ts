@@ -17,6 +17,7 @@ interface HttpOptions {
 /** Returns the HTTP connection manager. Like TCP connections, its requests pass through the grants listener. */
 export function httpManager(options: HttpOptions): EnvoyMessage {
   const { fetchTimeout, waitsForPolicy, fields, protocolOptions } = options;
+  // One policy without rules allows nobody, whereas no policy allows everybody.
   const allowsNobody = [{ rules: [] }];
   const beforePolicies = requestPolicy(waitsForPolicy ? allowsNobody : [], []);
   return extension('filters.network.http_connection_manager', 'HttpConnectionManager', {

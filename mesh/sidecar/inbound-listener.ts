@@ -71,8 +71,8 @@ function listenerFilters(options: InboundOptions, unmarkedPorts: readonly number
   const skipped = unmarkedPorts.map((port): PortRange => [port, port]);
   filters.push(disabledOn(skipped, tlsInspector), originalDestination);
 
-  // Sidecars of 0.2 do not mark their mTLS. While one runs, the agent serves a second inspector here, and otherwise a
-  // filter without effect. This filter sees the application's port.
+  // Sidecars of 0.2 do not mark their mTLS. While one runs, the agent serves a second inspector here, and otherwise
+  // `originalDestination`, which has no effect the second time. This filter sees the application's port.
   if (unmarkedPorts.length > 0) {
     const inspector = servedFilter(inspection, fetchTimeout, tlsInspector, [originalDestination]);
     filters.push(disabledOn(serverFirstPorts, inspector));

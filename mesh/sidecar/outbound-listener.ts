@@ -56,6 +56,7 @@ export function podNetworksFilter(prefixes: readonly string[]): EnvoyMessage {
  * Returns the filter that names the cluster of each call. The later value wins, and an empty one sets nothing.
  *
  * - A call into a pod network or to a prefix of `onDemand` gets `ADDRESS:PORT/GENERATION`, which Envoy fetches at the first call.
+ *   The agent raises the generation to free the clusters that a sidecar has fetched and no longer needs.
  * - A call to one of `prefetched` gets `ADDRESS:PORT`, which Envoy already has.
  * - Any other call gets none, and leaves in plaintext without asking the agent.
  */
@@ -81,7 +82,8 @@ function outboundProxy(): EnvoyMessage {
   const clusterTag = { custom_tags: [{ tag: 'cluster', value: '%UPSTREAM_CLUSTER%' }] };
   return tcpProxy(sidecar.clusters.passthrough, 'out', {
     on_demand: { odcds_config: fromAgent('DELTA_GRPC'), timeout: '15s' },
-    // A called pod resets the first hello from an address whose hop limit was rewritten.
+    // If the network rewrites the hop limit, the mark is lost. The called pod then resets the first hello, and expects TLS
+    // from then on.
     max_connect_attempts: 3,
     access_log: [
       accessLog(outbound, whileOpenInPlaintext),

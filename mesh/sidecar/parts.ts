@@ -74,6 +74,7 @@ export function fromAgent(protocol: 'GRPC' | 'DELTA_GRPC', timeout = '0s'): Envo
 export function stateValue(key: string, format: string, more: EnvoyMessage = {}): EnvoyMessage {
   return {
     object_key: key,
+    // Envoy knows the types of its own keys, and must be told that of ours.
     ...(key.startsWith('sigil.') && { factory_key: 'envoy.string' }),
     format_string: { text_format_source: { inline_string: format }, omit_empty_values: true },
     skip_if_empty: true,

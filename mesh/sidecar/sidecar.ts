@@ -30,9 +30,12 @@ export const sidecar = {
   /** The filters whose configuration the agent serves; see `mesh/xds/session.ts`. */
   filters: {
     destinations: 'destinations',
+    /** The networks in which meshed pods have their addresses. A strict sidecar keeps them without its agent. */
     podNetworks: 'pod_networks',
+    /** The same for a permissive sidecar, which forgets them without its agent, and then calls new pods in plaintext. */
     expiringPodNetworks: 'expiring_pod_networks',
     enforcement: 'enforcement',
+    /** Looks for the TLS hello of a sidecar of 0.2 on unmarked connections. */
     inspection: 'inspection',
     httpPolicy: 'http_policy',
     application: 'application',
@@ -58,7 +61,7 @@ export const sidecar = {
     outbound: 15001,
     /** Waits for a TLS hello. The application sees its pod's own address. */
     inbound: 15006,
-    /** Nothing listens here: the rules redirect it to `status`, so an answer proves them. */
+    /** The sidecar does not listen here: the rules redirect it to `status`, so an answer proves them. */
     rulesCheck: 15020,
     status: 15021,
     firstGrpcProbe: 15022,

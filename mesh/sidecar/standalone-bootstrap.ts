@@ -31,7 +31,7 @@ export function renderMeshBootstrap(input: BootstrapInput): string {
   const { static_resources: resources, ...rest } = buildBootstrap(options, meshInboundParts);
   const metadata = {
     httpPorts: httpPortsOf(options).join(),
-    // Any bundle name may stand for a foreign bundle, because the agent's aliases are configurable.
+    // Any bundle name may stand for a foreign bundle, because the agent's SDS names for bundles are configurable.
     callers: 'federated',
     // Only the SPIFFE validator ties a certificate's first URI to the trust domain of its CA.
     disable_spiffe_cert_validation: false,
@@ -74,7 +74,7 @@ function meshInboundParts(options: BootstrapOptions, inbound: InboundOptions): P
       filter_chains: [chain],
       access_log: [accessLog(sidecar.logs.failed, failures)],
     },
-    // This name in the access log marks connections on which the application does not see the client's address.
+    // The access log shows the cluster by this name. It tells the agent that the application does not see the client's address.
     cluster: { ...cluster, ...limits, alt_stat_name: sidecar.clusters.application },
   };
 }

@@ -29,7 +29,7 @@ export function serverTls(own: TlsIdentity, isFederated = false): EnvoyMessage {
 
 /**
  * Returns the outbound transport socket, which accepts only those `peerIds` that are in the trust domain of the
- * first. It never uses the bundle `ALL`: Envoy chooses the bundle by a certificate's first URI, but matches any of its URIs.
+ * first. It never uses `ALL`, the SDS name for the bundles of all trust domains: Envoy chooses the bundle by a certificate's first URI, but matches any of its URIs.
  */
 export function clientTls(own: TlsIdentity, peerIds: readonly string[]): EnvoyMessage {
   const ownDomain = `spiffe://${own.trustDomain}`;
@@ -44,6 +44,7 @@ export function clientTls(own: TlsIdentity, peerIds: readonly string[]): EnvoyMe
       alpn_protocols: [sidecar.protocolName],
     },
     sni: sidecar.protocolName,
+    // Sessions are not resumed; see `serverTls`.
     max_session_keys: 0,
   });
 }

@@ -35,7 +35,8 @@ local function resolve(base, target)
   return '/' .. table.concat(segments, '/') .. query
 end
 
--- Any status passes a hook, so only a malformed redirect can fail one. The kubelet quotes it in its event.
+-- Any status passes a hook, so only a malformed redirect can fail one. A URL cannot start with a percent sign
+-- and a word. The kubelet quotes it in its event.
 local function failHook(answer, reason)
   answer:replace(':status', '302')
   answer:add('location', '%' .. reason)
@@ -111,6 +112,7 @@ function envoy_on_response(response)
   -- The target of a redirect has no route here.
   answer:remove('location')
   answer:remove('sigil-flags')
+  -- These flags say that the connection to the application failed (UF), was closed (UC) or was reset (UR).
   if hookFlags and hookFlags:find('U[FCR]') then
     return failHook(answer, 'the sidecar got no answer from the application')
   end
