@@ -119,6 +119,9 @@ test('the dry run finds what the server would find, now or at its next rotation'
       (await dryRun(upstream, '')).stdout,
       /Warnings:\n.*"disk".* will be a self-signed root/,
     );
+    const otherRoot = /has a root that is not in SPIRE's bundle/;
+    assert.match((await dryRun(upstream, diskUpstream(issue(workspace, {})))).stdout, otherRoot);
+    assert.doesNotMatch((await setup.takeover('-dryRun')).stdout, otherRoot);
     const noIntermediates = issue(workspace, { extensions: [`${caFlag},pathlen:0`] });
     const attestor = `NodeAttestor ${blockOf('x509pop', { ca_bundle_path: '/none' })}\nKeyManager`;
     for (const [from, to, expected] of [

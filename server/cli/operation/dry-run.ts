@@ -66,12 +66,23 @@ async function startAndSign(context: ServerContext, plan: ReadPlan): Promise<voi
   if (active !== undefined && !held.includes(active.authorityId)) {
     throw new Error(`it cannot use SPIRE's active X.509 authority ${active.authorityId}`);
   }
-  const rootsOf = () =>
-    cache.bundles.get(context.config.trustDomain)?.x509Authorities.map(({ der }) => der);
+  const { trustDomain, plugins } = context.config;
+  const rootsOf = () => cache.bundles.get(trustDomain)?.x509Authorities.map(({ der }) => der);
   verifyX509Svid(svid.current().chainDer, rootsOf, context.clock.now());
   await ca.checkKeys();
   // The server would first need its upstream authority hours after SPIRE has stopped.
   await ca.prepare('x509');
+
+  const known = plan.snapshot.bundles.find((bundle) => bundle.trustDomain === trustDomain);
+  const roots = (await cache.store.bundles.find(trustDomain))?.x509Authorities ?? [];
+  const hasNewRoot = roots.some(
+    ({ der }) => !known?.x509Authorities.some((one) => Buffer.compare(one.der, der) === 0),
+  );
+  if (hasNewRoot && plugins.some(({ type, enabled }) => type === 'UpstreamAuthority' && enabled)) {
+    context.log.warn(
+      "The upstream authority has a root that is not in SPIRE's bundle. Those who trust only the present root will refuse the next CA.",
+    );
+  }
 }
 
 function withoutEffects(plugins: PreparedPlugins, { keys, snapshot }: ReadPlan): PreparedPlugins {
