@@ -48,5 +48,16 @@ if (import.meta.main) {
     process.stderr.write('usage: npm run -s touched BASE_COMMIT\n');
     process.exit(2);
   }
-  process.stdout.write(`${touchedSuites(changedPaths(base)).join(' ')}\n`);
+  try {
+    const paths = changedPaths(base);
+    const suites = touchedSuites(paths);
+    const unmapped = suites[0] === 'all' && paths.find((one) => touchedSuites([one])[0] === 'all');
+    if (unmapped) process.stderr.write(`${unmapped} has no row, and selects all suites\n`);
+    process.stdout.write(`${suites.join(' ')}\n`);
+  } catch {
+    // Without a word on stdout, `.ci/run $(…)` would run the gate and pass.
+    process.stderr.write(`touched: cannot compare with the commit ${JSON.stringify(base)}\n`);
+    process.stdout.write('unknown\n');
+    process.exit(2);
+  }
 }
