@@ -23,4 +23,10 @@ export const differences: readonly Difference[] = [
     reason:
       'After 10 s, Delta SDS told Envoy that a secret was removed although its entry was only late.',
   },
+  ...['0.2.0', '0.3.0'].map((version) => ({
+    version,
+    kind: 'chart',
+    change: /\.-proxyImage=\S+\/envoy:v1\.40\.0@sha256:\w+: true -> undefined$/,
+    reason: "The sidecar's default image follows Envoy's patch releases.",
+  })),
 ];
