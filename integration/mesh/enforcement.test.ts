@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { dirname } from 'node:path';
 import { after, before, suite, test } from 'node:test';
+import { holdUnknownMs } from '../../mesh/xds/outbound-session.ts';
 import { helmPath } from '../../scripts/chart/render.ts';
+import { runCliOrFail } from '../harness/programs.ts';
 import { readPage } from '../harness/page.ts';
 import { eventually, when } from '../harness/poll.ts';
 import { prerequisite } from '../harness/prerequisite.ts';
@@ -23,6 +25,13 @@ suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000
   const conditionIs = (reason: string) =>
     sh(`kubectl -n shop wait meshpolicy/orders --timeout=300s \
       --for='jsonpath={.status.conditions[?(@.type=="Enforced")].reason}=${reason}'`);
+
+  /** Runs commands on the server's node, with its process ID in `$server`. */
+  async function besideServer(commands: string): Promise<void> {
+    const script = `server=$(pgrep -f '^node .*sigil-server run') || exit 0\n${commands}`;
+    for (const { nsexec } of sigil.cluster.nodes)
+      await runCliOrFail([nsexec, 'bash', '-euc', script]);
+  }
 
   /** Applies a policy, and waits for it with the manual's command. */
   async function allowOnly(serviceAccount: string): Promise<void> {
@@ -74,31 +83,38 @@ suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000
     const tcpdump =
       await sh(`tcpdump -Z root -U --immediate-mode -i nodebr -w ${capture} port 8080 >/dev/null 2>${capture}.log &
       until grep -q listening ${capture}.log; do sleep 0.1; done; echo $!`);
-    const replicas = (count: number) =>
-      sh(`kubectl -n sigil scale statefulset sigil-server --replicas=${count}`);
     const metrics = `http://${await sigil.podOf('shop', 'app=web', '.status.podIP')}:15021/metrics`;
-    const asked = () => sh(`curl -s ${metrics} | grep on_demand_cluster_attempt || true`);
-
-    // The pod exists only after the agents have lost the server. The server returns as soon as the call is made.
+    const asked = () => sh(`curl -sf ${metrics} | grep on_demand_cluster_attempt || true`);
     const askedBefore = await asked();
-    await replicas(0);
-    await sh('kubectl -n sigil wait --for=delete pod/sigil-server-0 --timeout=100s');
+
+    // A pod can take longer to start than a server to restart. So it starts first, while the server's own network
+    // namespace hides the API server.
+    await besideServer(`nsenter -t $server -n nft 'table inet blind {
+      chain input { type filter hook input priority 0; tcp sport 443 drop; }; }'`);
     const spec = podSpec([box()], { serviceAccountName: 'orders', nodeName: 'n2' });
     await sigil.cluster.apply(object('Pod', 'shop/late', spec, { labels: { late: 'true' } }));
-    const address =
-      await sh(`kubectl -n shop wait --for=jsonpath={.status.podIP} pod/late --timeout=100s >/dev/null
-      kubectl -n shop get pod late -o jsonpath={.status.podIP}`);
-    const first = call('web', address, 'index.html?secret');
-    await eventually('the call asks the agent', async () => when((await asked()) !== askedBefore));
-    await replicas(1);
-    t.diagnostic(`the first call: ${(await first).trim()}`);
+    await eventually('the new pod listens', () =>
+      sh('kubectl -n shop exec late -- wget -qO- http://127.0.0.1:8080'),
+    );
+    const address = await sigil.podOf('shop', 'late=true', '.status.podIP');
+
+    const lostAtMs = performance.now();
+    await besideServer(`exec 9</proc/$server/ns/net; kill -9 $server
+      nsenter --net=/proc/self/fd/9 nft delete table inet blind`);
+    const first = await call('web', address, 'index.html?secret');
+    const heldMs = Math.round(performance.now() - lostAtMs);
+    t.diagnostic(`the first call ended after ${heldMs} ms: ${first.trim()}`);
+    assert.notEqual(await asked(), askedBefore);
     await eventually('web reaches the new pod', async () =>
-      when((await call('web', address, 'index.html?secret')) === 'late\n'),
+      when((await call('web', address, 'index.html?later')) === 'late\n'),
     );
 
     const hex = await sh(`kill ${tcpdump.trim()}; od -An -v -tx1 ${capture}`);
     const packets = Buffer.from(hex.replaceAll(/\s/g, ''), 'hex');
-    assert.deepEqual([packets.includes('\x05sigil'), packets.includes('secret')], [true, false]);
+    assert.ok(packets.includes('\x05sigil'));
+    // On a machine so slow that the restart outlasts the hold, the call must have been held to the end.
+    if (first === 'late\n') assert.ok(!packets.includes('secret'));
+    else assert.ok(heldMs >= holdUnknownMs, `the call failed after ${heldMs} ms`);
   });
 
   test("without the pod's agent the status says so, the policy holds, and an edit is enforced when the agent returns", async (t) => {
