@@ -91,6 +91,7 @@ test('ENR-3 agent methods reject an enrollment token as a credential', async (t)
     'RenewAgent',
     'Report',
     'ReportConnections',
+    'ReportSidecars',
     'SyncAuthorizedEntries',
     'WatchChanges',
     'WatchTable',
