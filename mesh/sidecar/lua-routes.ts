@@ -1,7 +1,6 @@
 /** Attaches the scripts of the folder `lua` to the routes of the status listener. Each script says what it does. */
 import { readFileSync } from 'node:fs';
 import { typedConfig, type EnvoyMessage } from '../../envoy/messages.ts';
-import { grpc } from '../../proto/gen/grpc-health.js';
 import { extension, setHeader } from './parts.ts';
 
 export interface HttpProbe {
@@ -59,12 +58,23 @@ export function grpcScriptRoute(services: readonly string[]): EnvoyMessage {
   return probeScript({ patterns: grpcHeaders }, services.map(healthCheckBody));
 }
 
-/** Returns a `grpc.health.v1.HealthCheckRequest` in gRPC's framing: a flag for compression, the length, and the message. */
+/**
+ * Returns a `grpc.health.v1.HealthCheckRequest` in gRPC's framing: a flag for compression, the length, and the message.
+ * It is encoded by hand, because `sigil/testing` loads this file and has no protobuf library.
+ */
 function healthCheckBody(service: string): Buffer {
-  const message = grpc.health.v1.HealthCheckRequest.encode(service ? { service } : {}).finish();
+  const name = Buffer.from(service);
+  const serviceField = 0x0a;
+  const message = service
+    ? Buffer.concat([Buffer.of(serviceField, ...varint(name.length)), name])
+    : Buffer.of();
   const prefix = Buffer.alloc(5);
   prefix.writeUInt32BE(message.length, 1);
   return Buffer.concat([prefix, message]);
+}
+
+function varint(value: number): number[] {
+  return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...varint(value >>> 7)];
 }
 
 // The headers that may pass although the pod did not declare them, each with a Lua pattern for its value.
