@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { chmodSync, copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import protobuf from 'protobufjs/minimal.js';
 import { systemClock as clock, type Clock } from '../../common/clock/clock.ts';
 import type { Labels } from '../../common/kube/kube-object.ts';
 import { certificatesToPem, encodePem } from '../../common/x509/pem.ts';
@@ -40,6 +41,8 @@ async function exportOf<T extends { name: string }>(current: T, path: string, re
   if (release === undefined) return current;
   const commit = '129df0ccd9b8e823a0779a6157852c5e4acc7664';
   const [, main = ''] = previousPrograms({ version: '0.3.0', commit, schemaVersion: 8 }).agent;
+  // Both versions register their messages under the same names, so the release's would replace today's.
+  for (const name of Object.keys(protobuf.roots)) Reflect.deleteProperty(protobuf.roots, name);
   const module = (await import(join(main, '../..', path))) as Record<string, T>;
   return module[current.name] ?? assert.fail(current.name);
 }
