@@ -1,5 +1,6 @@
 // Installs the chart and images of release 0.3, and upgrades them under traffic.
 import { after, before, suite, test } from 'node:test';
+import { eventually, when } from '../harness/poll.ts';
 import { prerequisite } from '../harness/prerequisite.ts';
 import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
 import { ReleasedMesh } from './released-mesh.ts';
@@ -33,6 +34,12 @@ suite('the mesh of 0.3 on a kubeadm-like cluster', { skip, timeout: 1_200_000 },
     await isUpgraded(t);
     await mesh.allowOnly('job');
     await mesh.untilCallsAreDenied();
+    // Envoy closes web's kept connection up to a second later, which would fail a request of the next test.
+    const orders = await mesh.sigil.podOf('store', 'app=orders', '.status.podIP');
+    await eventually('the denied connections are closed', async () => {
+      const metrics = await mesh.sh(`curl -sSf http://${orders}:15021/metrics`);
+      return when(/^envoy_listener_manager_total_filter_chains_draining\S* 0$/m.test(metrics));
+    });
     await mesh.allowOnly('web');
     await mesh.untilCallsPass();
   });
