@@ -51,3 +51,9 @@ test('hasRequestRules is true if any rule is limited to some requests', () => {
   assert.equal(hasRequestRules({ rules: [ruleOf(), limited] }), true);
   assert.equal(hasRequestRules({ rules: [ruleOf()] }), false);
 });
+
+test('ruleAllows refuses an escaped slash or backslash only under a rule that names a path', () => {
+  const requests = ['%2f', '%2F', '%5c', '%5C'].map((escape) => `GET /a/..${escape}admin`);
+  assert.deepEqual(allowedOf(requests, { methods: [], path_prefix: '/a' }), []);
+  assert.deepEqual(allowedOf(requests, { methods: ['GET'], path_prefix: '' }), requests);
+});

@@ -8,6 +8,9 @@ import { matchesRequirements, type LabelRequirement } from '../../common/kube/la
 /** The caller of a connection without mTLS. No SPIFFE ID can equal it. */
 export const plaintextCaller = 'plaintext';
 
+/** Applications disagree on whether these separate segments, so a path with one matches no rule that names a path. */
+export const escapedSlashes = ['%2f', '%5c'];
+
 /** A MeshPolicy whose service accounts and namespaces are resolved to SPIFFE IDs. */
 export interface ResolvedPolicy {
   readonly name: string;
@@ -60,9 +63,14 @@ export function ruleAllows(
   if (request === undefined) return isHttpPort === true;
   const [method = '', path = ''] = request.split(' ');
   return http.some(
-    ({ methods, path_prefix: prefix }) =>
-      (methods.length === 0 || methods.includes(method)) && `${path}/`.startsWith(`${prefix}/`),
+    (one) => (one.methods.length === 0 || one.methods.includes(method)) && allowsPath(one, path),
   );
+}
+
+function allowsPath({ path_prefix: prefix }: RequestRule, path: string): boolean {
+  if (prefix === '') return true;
+  if (escapedSlashes.some((escape) => path.toLowerCase().includes(escape))) return false;
+  return `${path}/`.startsWith(`${prefix}/`);
 }
 
 export function hasRequestRules({ rules }: Pick<ResolvedPolicy, 'rules'>): boolean {

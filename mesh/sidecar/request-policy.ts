@@ -1,6 +1,7 @@
 /** Turns a pod's policies into the RBAC filter that authorizes each request on its HTTP ports. */
 import type { EnvoyMessage } from '../../envoy/messages.ts';
 import {
+  escapedSlashes,
   plaintextCaller,
   type RequestRule,
   type ResolvedPolicy,
@@ -59,8 +60,19 @@ function requestMatches({ methods, path_prefix: prefix }: RequestRule): EnvoyMes
   }));
   // A prefix matches whole segments: `/a` matches `/a` and `/a/b`, but not `/ab`.
   const paths = prefix === '' ? [] : [{ exact: prefix }, { prefix: `${prefix}/` }];
-  return allOf(anyOrAll(hasMethod), anyOrAll(paths.map((path) => ({ url_path: { path } }))));
+  const hasPath = paths.length === 0 ? [] : [anyOrAll(paths.map(pathMatches)), isUnambiguous];
+  return allOf(anyOrAll(hasMethod), ...hasPath);
 }
+
+function pathMatches(path: EnvoyMessage): EnvoyMessage {
+  return { url_path: { path } };
+}
+
+const isUnambiguous = {
+  not_rule: anyOrAll(
+    escapedSlashes.map((contains) => pathMatches({ contains, ignore_case: true })),
+  ),
+};
 
 function callerMatches(match: EnvoyMessage): EnvoyMessage {
   return { filter_state: { key: stateKeys.caller, string_match: match } };
