@@ -142,7 +142,8 @@ class ChannelClient implements RpcClient {
     // The peer may be reporting a failed connection of its own.
     if (reason === undefined || !address.startsWith(socketPath)) return undefined;
     const what = `could not dial ${JSON.stringify(socketPath)}: ${reasons.get(reason) ?? reason}`;
-    if (reason === 'EACCES') return `${what}; its owner and group may open it`;
+    if (reason === 'EACCES')
+      return `${what}; check the owner and mode of the socket and its folder, and whether SELinux denies the access`;
     return `${what}; is the ${peer} running? (-socketPath names its socket)`;
   }
 }

@@ -138,6 +138,40 @@ suite('the chart', () => {
     );
   });
 
+  const agentPodWith = (values: object) => {
+    const { document } = render(values).find(
+      ({ kind, name }) => kind === 'DaemonSet' && name === 'sigil-agent',
+    )!;
+    const pod = document.getIn(['spec', 'template', 'spec']) as { toJSON(): unknown };
+    return pod.toJSON() as {
+      initContainers?: { name: string; command: string[]; args?: string[] }[];
+      securityContext: { seLinuxOptions?: object };
+    };
+  };
+
+  test("links the name that Istio looks for to the agent's socket, unless the socket has that name", () => {
+    const aliasesOf = (agent: object) => agentPodWith({ agent }).initContainers?.[0]?.args;
+    const extraConfig = 'socket_path = "/run/spire/agent-sockets/socket"';
+    assert.deepEqual([{}, { extraConfig }, { socketAliases: null }].map(aliasesOf), [
+      ['socket'],
+      undefined,
+      undefined,
+    ]);
+  });
+
+  test("labels the socket's folder for SELinux, also on OpenShift", () => {
+    const labelling = (values: object) => {
+      const { initContainers = [], securityContext } = agentPodWith(values);
+      const command = initContainers.find(({ name }) => name === 'socket-label')?.command.join(' ');
+      return [command?.includes('chcon -R -t container_file_t'), securityContext.seLinuxOptions];
+    };
+    assert.deepEqual([{}, { selinux: true }, { openshift: true }].map(labelling), [
+      [undefined, undefined],
+      [true, { type: 'spc_t' }],
+      [true, { type: 'spc_t' }],
+    ]);
+  });
+
   test('takes the storage class "-" as no class', () => {
     const values = { server: { persistence: { storageClass: '-' } } };
     const path = ['spec', 'volumeClaimTemplates', 0, 'spec', 'storageClassName'];

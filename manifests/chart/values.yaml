@@ -1,6 +1,6 @@
 # Each of server, agent, csiDriver, mesh.webhook and kubectl also takes podLabels, podAnnotations, nodeSelector, affinity, tolerations,
 # topologySpreadConstraints, priorityClassName and podSecurityContext. The image of a component takes registry, repository, tag and digest.
-
+---
 # The first part of every SPIFFE ID. It cannot change later.
 trustDomain: example.org
 # The name of this cluster, which is part of the agents' SPIFFE IDs. It cannot change later.
@@ -16,6 +16,9 @@ kubeletDir: /var/lib/kubelet
 bindAddress: 0.0.0.0
 # Lets the agent and the socket driver use the SCC "privileged", and lets OpenShift choose the users of the other pods.
 openshift: false
+# For nodes on which SELinux is enforcing: labels the folder of the agent's socket so that containers may use it, and runs the agent and the
+# socket driver with the type spc_t. openshift implies it.
+selinux: false
 
 image:
   # The registry of Sigil's own images. None are published, so build them with scripts/load-images.sh. The default is a reserved name that
@@ -146,8 +149,8 @@ agent:
   serverAddress: ''
   # The port of that server.
   serverPort: 8081
-  # More file names for the agent's socket spire-agent.sock, for workloads that expect another name.
-  socketAliases: []
+  # More file names for the agent's socket spire-agent.sock, for workloads that expect another name. Istio looks for socket.
+  socketAliases: [socket]
   # Runs agents in the node's network, for a cloud's metadata service that pods cannot reach. If the network policy is on, add the nodes to
   # networkPolicy.agentsFrom.
   hostNetwork: false

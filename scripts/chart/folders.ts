@@ -9,6 +9,7 @@ export const overlays = ['dev', 'ha', 'hardened', 'existing-spire'];
 /** Where manifests/base differs from the chart's defaults. */
 const baseValues = {
   namespace: { create: true },
+  agent: { socketAliases: [] },
   csiDriver: { enabled: false },
   mesh: { enabled: false },
   hardened: { jobTTLSeconds: 86_400 },

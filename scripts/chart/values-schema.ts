@@ -112,6 +112,7 @@ export const valuesSchema = z.strictObject({
   kubeletDir: matching(/^(\/[\w.-]+)+$/, 'an absolute path without a last slash'),
   bindAddress: z.enum(['0.0.0.0', '::']),
   openshift: flag,
+  selinux: flag.optional(),
   image: block({
     registry,
     tag,

@@ -51,7 +51,7 @@ annotations: {{- toYaml . | nindent 2 }}
 {{- define "sigil.pod" }}
 {{- $root := first . }}{{ $component := index . 1 }}
 {{- $context := deepCopy ($component.podSecurityContext | default dict) }}
-{{- if and $root.Values.openshift (has "node" (slice . 2)) }}
+{{- if and (or $root.Values.openshift $root.Values.selinux) (has "node" (slice . 2)) }}
 {{- $context = merge $context (dict "seLinuxOptions" (dict "type" "spc_t")) }}
 {{- else if $root.Values.openshift }}
 {{- $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}

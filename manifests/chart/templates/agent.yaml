@@ -1,4 +1,10 @@
 {{- $agent := .Values.agent }}
+{{- $relabels := or .Values.selinux .Values.openshift }}
+{{- /* The agent refuses to replace a link, so a name that extraConfig gives to the socket itself gets none. */}}
+{{- $aliases := $agent.socketAliases | default list }}
+{{- range $aliases }}
+{{- if contains (printf "/agent-sockets/%s\"" .) ($agent.extraConfig | default "") }}{{ $aliases = without $aliases . }}{{ end }}
+{{- end }}
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -24,12 +30,22 @@ spec:
       {{- end }}
       terminationGracePeriodSeconds: 10
       {{- include "sigil.pod" (list . $agent "node") | nindent 6 }}
-      {{- if $agent.socketAliases }}
+      {{- if or $aliases $relabels }}
       initContainers:
+      {{- end }}
+      {{- if $relabels }}
+        # The socket inherits the folder's label. On a node without SELinux chcon fails, and the agent starts all the same.
+        - name: socket-label
+          {{- include "sigil.container" (list . $agent) | nindent 10 }}
+          command: [sh, -c, 'chcon -R -t container_file_t /sockets || true']
+          volumeMounts:
+            - { name: sockets, mountPath: /sockets }
+      {{- end }}
+      {{- if $aliases }}
         - name: socket-aliases
           {{- include "sigil.container" (list . $agent) | nindent 10 }}
           command: [sh, -ec, 'for name; do ln -sfn spire-agent.sock "/sockets/$name"; done', sh]
-          args: {{ without $agent.socketAliases "spire-agent.sock" | toJson }}
+          args: {{ without $aliases "spire-agent.sock" | toJson }}
           volumeMounts:
             - { name: sockets, mountPath: /sockets }
       {{- end }}
