@@ -23,10 +23,13 @@ export function readArguments(
   const rest = [...arguments_];
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     if (word === '--' && rest.length === 0) break;
-    const [, name, attached] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
+    const [, typed, attached] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
     const isOperand = word === '-' || !word.startsWith('-');
     if (isOperand && operand?.(word) === true) continue;
-    if (name === undefined) throw unexpectedArgument(word, rest);
+    if (typed === undefined) throw unexpectedArgument(word, rest);
+    const name = spellings.includes(typed)
+      ? (spellings.find((one) => Object.hasOwn(flags, one)) ?? typed)
+      : typed;
     const flag = Object.hasOwn(flags, name) ? flags[name] : undefined;
     if (flag === undefined) {
       if (name === 'h' || name === 'help') return undefined;
@@ -40,6 +43,9 @@ export function readArguments(
   }
   return given;
 }
+
+/** Released commands differ in how they spell this flag, so each accepts both spellings. */
+const spellings = ['dryRun', 'dry-run'];
 
 function unexpectedArgument(word: string, rest: readonly string[]): SpiffeError {
   if (word.startsWith('-') && word.length > 1 && word !== '--') {
