@@ -103,7 +103,7 @@ root_kubectl() {
 root_apps() {
   command -v micromamba >/dev/null || fail 'micromamba is needed to get Prometheus from conda-forge'
   bash integration/images/debian.sh \
-    --include=redis-server,postgresql-15,nginx-light,etcd-server,etcd-client,nats-server,python3-minimal,libpython3-stdlib,curl,netcat-openbsd |
+    --include=redis-server,postgresql-15,nginx-light,etcd-server,etcd-client,nats-server,rabbitmq-server,python3-pika,python3-minimal,libpython3-stdlib,curl,netcat-openbsd |
     tar -x -C "$1" --exclude=./dev/*
   micromamba create --quiet --yes --prefix "$root/conda" --channel conda-forge prometheus=2.34.0
   install "$root/conda/bin/prometheus" "$1/usr/local/bin/"
