@@ -272,6 +272,10 @@ export namespace sigil {
       class MeshPods {
         constructor(properties?: Init<MeshPods>);
         pods: sigil.server.v1.MeshPod[];
+        /**
+         * The request's namespace does not exist.
+         */
+        is_unknown_namespace: boolean;
         static encode(message: Init<MeshPods>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): MeshPods;
       }
@@ -323,6 +327,10 @@ export namespace sigil {
       class MeshConnections {
         constructor(properties?: Init<MeshConnections>);
         connections: sigil.server.v1.MeshConnection[];
+        /**
+         * See MeshPods.
+         */
+        is_unknown_namespace: boolean;
         static encode(message: Init<MeshConnections>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): MeshConnections;
       }
@@ -448,6 +456,10 @@ export namespace sigil {
          * Only calls of this last time count; 0 for all that are stored.
          */
         window_ms: number;
+        /**
+         * In a Compose project, also allows plaintext from Docker's networks on the published ports.
+         */
+        keep_published_ports: boolean;
         static encode(message: Init<SuggestPoliciesRequest>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): SuggestPoliciesRequest;
       }
@@ -501,6 +513,47 @@ export namespace sigil {
         coverage: sigil.server.v1.ObservationCoverage[];
         static encode(message: Init<CheckPoliciesResponse>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): CheckPoliciesResponse;
+      }
+      class PolicyStatusResponse {
+        constructor(properties?: Init<PolicyStatusResponse>);
+        /**
+         * True if `error` and `waiting` are empty, and every enforcing policy is valid.
+         */
+        enforced: boolean;
+        /**
+         * Why the folders of manifests cannot be read, with the file, its line and the key.
+         */
+        error: string;
+        /**
+         * What has still to happen before the present policies hold everywhere.
+         */
+        waiting: string[];
+        policies: sigil.server.v1.PolicyState[];
+        static encode(message: Init<PolicyStatusResponse>, writer?: Writer): Writer;
+        static decode(bytes: Uint8Array, length?: number): PolicyStatusResponse;
+      }
+      class PolicyState {
+        constructor(properties?: Init<PolicyState>);
+        /**
+         * Empty for a ClusterMeshPolicy.
+         */
+        namespace: string;
+        name: string;
+        /**
+         * Audit or Enforce.
+         */
+        mode: string;
+        /**
+         * Those of the condition Enforced.
+         */
+        reason: string;
+        message: string;
+        selected_pods: number;
+        enforced_pods: number;
+        errors: string[];
+        warnings: string[];
+        static encode(message: Init<PolicyState>, writer?: Writer): Writer;
+        static decode(bytes: Uint8Array, length?: number): PolicyState;
       }
       class CheckNamespaceResponse {
         constructor(properties?: Init<CheckNamespaceResponse>);

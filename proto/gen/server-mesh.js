@@ -2069,6 +2069,7 @@ export const sigil = $root.sigil = (() => {
                 };
 
                 MeshPods.prototype.pods = $util.emptyArray;
+                MeshPods.prototype.is_unknown_namespace = false;
 
                 MeshPods.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -2080,6 +2081,8 @@ export const sigil = $root.sigil = (() => {
                     if (message.pods != null && message.pods.length)
                         for (let i = 0; i < message.pods.length; ++i)
                             $root.sigil.server.v1.MeshPod.encode(message.pods[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                    if (message.is_unknown_namespace != null && $Object.hasOwnProperty.call(message, "is_unknown_namespace") && message.is_unknown_namespace !== false)
+                        writer.uint32(16).bool(message.is_unknown_namespace);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -2093,7 +2096,7 @@ export const sigil = $root.sigil = (() => {
                         _depth = 0;
                     if (_depth > $Reader.recursionLimit)
                         throw $Error("max depth exceeded");
-                    let end, message;
+                    let end, message, value;
                     if (length === $undefined)
                         end = reader.len;
                     else {
@@ -2119,6 +2122,15 @@ export const sigil = $root.sigil = (() => {
                                 if (!(message.pods && message.pods.length))
                                     message.pods = [];
                                 message.pods.push($root.sigil.server.v1.MeshPod.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.is_unknown_namespace = value;
+                                else
+                                    delete message.is_unknown_namespace;
                                 continue;
                             }
                         }
@@ -2380,6 +2392,7 @@ export const sigil = $root.sigil = (() => {
                 };
 
                 MeshConnections.prototype.connections = $util.emptyArray;
+                MeshConnections.prototype.is_unknown_namespace = false;
 
                 MeshConnections.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -2391,6 +2404,8 @@ export const sigil = $root.sigil = (() => {
                     if (message.connections != null && message.connections.length)
                         for (let i = 0; i < message.connections.length; ++i)
                             $root.sigil.server.v1.MeshConnection.encode(message.connections[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                    if (message.is_unknown_namespace != null && $Object.hasOwnProperty.call(message, "is_unknown_namespace") && message.is_unknown_namespace !== false)
+                        writer.uint32(16).bool(message.is_unknown_namespace);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -2404,7 +2419,7 @@ export const sigil = $root.sigil = (() => {
                         _depth = 0;
                     if (_depth > $Reader.recursionLimit)
                         throw $Error("max depth exceeded");
-                    let end, message;
+                    let end, message, value;
                     if (length === $undefined)
                         end = reader.len;
                     else {
@@ -2430,6 +2445,15 @@ export const sigil = $root.sigil = (() => {
                                 if (!(message.connections && message.connections.length))
                                     message.connections = [];
                                 message.connections.push($root.sigil.server.v1.MeshConnection.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.is_unknown_namespace = value;
+                                else
+                                    delete message.is_unknown_namespace;
                                 continue;
                             }
                         }
@@ -3274,6 +3298,7 @@ export const sigil = $root.sigil = (() => {
                 SuggestPoliciesRequest.prototype.cluster = "";
                 SuggestPoliciesRequest.prototype.namespace = "";
                 SuggestPoliciesRequest.prototype.window_ms = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+                SuggestPoliciesRequest.prototype.keep_published_ports = false;
 
                 SuggestPoliciesRequest.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -3288,6 +3313,8 @@ export const sigil = $root.sigil = (() => {
                         writer.uint32(18).string(message.namespace);
                     if (message.window_ms != null && $Object.hasOwnProperty.call(message, "window_ms") && (typeof message.window_ms === "object" ? message.window_ms.low || message.window_ms.high : message.window_ms !== 0))
                         writer.uint32(24).uint64(message.window_ms);
+                    if (message.keep_published_ports != null && $Object.hasOwnProperty.call(message, "keep_published_ports") && message.keep_published_ports !== false)
+                        writer.uint32(32).bool(message.keep_published_ports);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -3346,6 +3373,15 @@ export const sigil = $root.sigil = (() => {
                                     message.window_ms = value;
                                 else
                                     delete message.window_ms;
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.keep_published_ports = value;
+                                else
+                                    delete message.keep_published_ports;
                                 continue;
                             }
                         }
@@ -3805,6 +3841,306 @@ export const sigil = $root.sigil = (() => {
                 };
 
                 return CheckPoliciesResponse;
+            })();
+
+            v1.PolicyStatusResponse = (function() {
+
+                const PolicyStatusResponse = function (properties) {
+                    this.waiting = [];
+                    this.policies = [];
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                PolicyStatusResponse.prototype.enforced = false;
+                PolicyStatusResponse.prototype.error = "";
+                PolicyStatusResponse.prototype.waiting = $util.emptyArray;
+                PolicyStatusResponse.prototype.policies = $util.emptyArray;
+
+                PolicyStatusResponse.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.enforced != null && $Object.hasOwnProperty.call(message, "enforced") && message.enforced !== false)
+                        writer.uint32(8).bool(message.enforced);
+                    if (message.error != null && $Object.hasOwnProperty.call(message, "error") && message.error !== "")
+                        writer.uint32(18).string(message.error);
+                    if (message.waiting != null && message.waiting.length)
+                        for (let i = 0; i < message.waiting.length; ++i)
+                            writer.uint32(26).string(message.waiting[i]);
+                    if (message.policies != null && message.policies.length)
+                        for (let i = 0; i < message.policies.length; ++i)
+                            $root.sigil.server.v1.PolicyState.encode(message.policies[i], writer.uint32(34).fork(), _depth + 1).ldelim();
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                PolicyStatusResponse.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.sigil.server.v1.PolicyStatusResponse();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.enforced = value;
+                                else
+                                    delete message.enforced;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.error = value;
+                                else
+                                    delete message.error;
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.waiting && message.waiting.length))
+                                    message.waiting = [];
+                                message.waiting.push(reader.stringVerify());
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.policies && message.policies.length))
+                                    message.policies = [];
+                                message.policies.push($root.sigil.server.v1.PolicyState.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                return PolicyStatusResponse;
+            })();
+
+            v1.PolicyState = (function() {
+
+                const PolicyState = function (properties) {
+                    this.errors = [];
+                    this.warnings = [];
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                PolicyState.prototype.namespace = "";
+                PolicyState.prototype.name = "";
+                PolicyState.prototype.mode = "";
+                PolicyState.prototype.reason = "";
+                PolicyState.prototype.message = "";
+                PolicyState.prototype.selected_pods = 0;
+                PolicyState.prototype.enforced_pods = 0;
+                PolicyState.prototype.errors = $util.emptyArray;
+                PolicyState.prototype.warnings = $util.emptyArray;
+
+                PolicyState.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.namespace != null && $Object.hasOwnProperty.call(message, "namespace") && message.namespace !== "")
+                        writer.uint32(10).string(message.namespace);
+                    if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+                        writer.uint32(18).string(message.name);
+                    if (message.mode != null && $Object.hasOwnProperty.call(message, "mode") && message.mode !== "")
+                        writer.uint32(26).string(message.mode);
+                    if (message.reason != null && $Object.hasOwnProperty.call(message, "reason") && message.reason !== "")
+                        writer.uint32(34).string(message.reason);
+                    if (message.message != null && $Object.hasOwnProperty.call(message, "message") && message.message !== "")
+                        writer.uint32(42).string(message.message);
+                    if (message.selected_pods != null && $Object.hasOwnProperty.call(message, "selected_pods") && message.selected_pods !== 0)
+                        writer.uint32(48).uint32(message.selected_pods);
+                    if (message.enforced_pods != null && $Object.hasOwnProperty.call(message, "enforced_pods") && message.enforced_pods !== 0)
+                        writer.uint32(56).uint32(message.enforced_pods);
+                    if (message.errors != null && message.errors.length)
+                        for (let i = 0; i < message.errors.length; ++i)
+                            writer.uint32(66).string(message.errors[i]);
+                    if (message.warnings != null && message.warnings.length)
+                        for (let i = 0; i < message.warnings.length; ++i)
+                            writer.uint32(74).string(message.warnings[i]);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                PolicyState.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.sigil.server.v1.PolicyState();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.namespace = value;
+                                else
+                                    delete message.namespace;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.name = value;
+                                else
+                                    delete message.name;
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.mode = value;
+                                else
+                                    delete message.mode;
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.reason = value;
+                                else
+                                    delete message.reason;
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.message = value;
+                                else
+                                    delete message.message;
+                                continue;
+                            }
+                        case 6: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.uint32())
+                                    message.selected_pods = value;
+                                else
+                                    delete message.selected_pods;
+                                continue;
+                            }
+                        case 7: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.uint32())
+                                    message.enforced_pods = value;
+                                else
+                                    delete message.enforced_pods;
+                                continue;
+                            }
+                        case 8: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.errors && message.errors.length))
+                                    message.errors = [];
+                                message.errors.push(reader.stringVerify());
+                                continue;
+                            }
+                        case 9: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.warnings && message.warnings.length))
+                                    message.warnings = [];
+                                message.warnings.push(reader.stringVerify());
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                return PolicyState;
             })();
 
             v1.CheckNamespaceResponse = (function() {

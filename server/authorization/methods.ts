@@ -98,6 +98,7 @@ const services: Readonly<Record<string, Rules>> = {
     ExplainCall: operators,
     SuggestPolicies: operators,
     CheckPolicies: operators,
+    GetPolicyStatus: operators,
     CheckNamespace: operators,
   },
   'sigil.server.v1.Registrar': {

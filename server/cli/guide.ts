@@ -64,6 +64,7 @@ export const guide: Guide = {
     'mesh explain': '-from shop/web -to shop/orders',
     'mesh prove': '-from shop/web -to shop/orders',
     'mesh policy suggest': '-namespace shop > policies.yaml',
+    'mesh policy status': '-namespace shop',
     'mesh policy check': '-f policies.yaml',
     'entry create': entry,
     'entry show': web,

@@ -127,3 +127,17 @@ test('a MeshWorkload brings its namespace and account only where there is no Kub
   await write('a.yaml', policy('a'));
   assert.match(manifests.failure ?? '', /apply a MeshPolicy of this cluster with kubectl/);
 });
+
+test('ManifestFolders has unread changes until it has applied or refused the present files', async () => {
+  const { manifests, put, poll, write } = folderOf();
+  await write('a.yaml', policy('a'));
+  for (const content of [policy('a', ', rulez: []'), policy('b')]) {
+    assert.equal(await manifests.hasUnreadChanges(), false);
+    put('a.yaml', content);
+    await poll();
+    assert.equal(await manifests.hasUnreadChanges(), true);
+    await poll();
+    assert.equal(/a\.yaml:1: .*rulez/.test(manifests.failure ?? ''), content.includes('rulez'));
+  }
+  assert.equal(await manifests.hasUnreadChanges(), false);
+});

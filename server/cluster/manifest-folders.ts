@@ -36,6 +36,7 @@ export class ManifestFolders {
   readonly #options: ManifestFoldersOptions;
   #objects: ReturnType<typeof objectsOfManifests> = new Map();
   #listed: readonly ManifestFile[] | undefined;
+  /** The files that were last applied or refused. */
   #loaded: readonly ManifestFile[] | undefined;
 
   constructor(options: ManifestFoldersOptions) {
@@ -54,22 +55,21 @@ export class ManifestFolders {
 
   /** Reads the files if they have changed, and passes on the differences. */
   async poll(onObject: OnObject): Promise<void> {
-    const { folders, log } = this.#options;
+    const { log } = this.#options;
     try {
-      const files = (await Promise.all(folders.map(listFiles))).flat();
+      const files = await this.#list();
       // A file that changed since the last poll may be half written.
       const isSettled = isDeepStrictEqual(files, this.#listed);
       this.#listed = files;
       if (!isSettled || isDeepStrictEqual(files, this.#loaded)) return;
-      this.#loaded = files;
       const manifests: Manifest[] = [];
       for (const file of files) manifests.push(...(await readManifests(file)));
       this.#replace(objectsOfManifests(manifests, this.#options), onObject);
       if (this.failure !== undefined) log.info('The mesh manifests are readable again');
-      [this.isComplete, this.failure] = [true, undefined];
+      [this.isComplete, this.failure, this.#loaded] = [true, undefined, files];
     } catch (error) {
       // A file system error may pass without a change to the files.
-      if (!(error instanceof SpiffeError)) this.#loaded = undefined;
+      this.#loaded = error instanceof SpiffeError ? this.#listed : undefined;
       const reason = messageOf(error);
       if (reason !== this.failure)
         log.error('Failed to read the mesh manifests; no change applies until this is fixed', {
@@ -77,6 +77,19 @@ export class ManifestFolders {
         });
       this.failure = reason;
     }
+  }
+
+  /** Returns true if the files have changed since they were last applied or refused. */
+  async hasUnreadChanges(): Promise<boolean> {
+    const files = await this.#list().catch(() => undefined);
+    // A failure to read files that have not changed counts as their refusal.
+    if (this.#loaded === undefined && this.failure !== undefined)
+      return files !== undefined && !isDeepStrictEqual(files, this.#listed);
+    return files === undefined || !isDeepStrictEqual(files, this.#loaded);
+  }
+
+  async #list(): Promise<ManifestFile[]> {
+    return (await Promise.all(this.#options.folders.map(listFiles))).flat();
   }
 
   #replace(objects: ReturnType<typeof objectsOfManifests>, onObject: OnObject): void {

@@ -12,6 +12,7 @@ import type { Metrics } from '../../common/telemetry/metrics.ts';
 import { staleKey } from '../../mesh/destinations/table.ts';
 import type { ObservationStore } from '../datastore/observation-store.ts';
 import type { ClusterRegistrar } from '../registrar/cluster-registrar.ts';
+import type { ManifestFolders } from '../cluster/manifest-folders.ts';
 import type { MeshSettings } from '../cluster/mesh-config.ts';
 import type { Pod } from './model/facts.ts';
 import { MeshObjects } from './model/mesh-objects.ts';
@@ -153,7 +154,7 @@ export class ClusterMesh {
   }
 
   /** Undefined if the mesh has no folders of manifests. */
-  get manifests(): { readonly failure: string | undefined } | undefined {
+  get manifests(): Pick<ManifestFolders, 'failure' | 'hasUnreadChanges'> | undefined {
     return this.#options.registrar.view.manifests;
   }
 

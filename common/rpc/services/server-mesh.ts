@@ -34,6 +34,7 @@ export const meshService = {
     v1.CheckPoliciesRequest,
     v1.CheckPoliciesResponse,
   ),
+  GetPolicyStatus: unary(`${service}/GetPolicyStatus`, v1.MeshListRequest, v1.PolicyStatusResponse),
   CheckNamespace: unary(`${service}/CheckNamespace`, v1.MeshListRequest, v1.CheckNamespaceResponse),
 };
 
@@ -41,5 +42,6 @@ export type TableChange = InstanceType<typeof v1.TableChange>;
 export type MeshPod = InstanceType<typeof v1.MeshPod>;
 export type MeshConnection = InstanceType<typeof v1.MeshConnection>;
 export type ObservationCoverage = InstanceType<typeof v1.ObservationCoverage>;
+export type PolicyStatusResponse = InstanceType<typeof v1.PolicyStatusResponse>;
 export type CallVerdict = InstanceType<typeof v1.CallVerdict>;
 export type NamespaceFinding = InstanceType<typeof v1.NamespaceFinding>;

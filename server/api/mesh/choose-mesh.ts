@@ -9,6 +9,18 @@ export async function chooseMesh(
   meshes: readonly ClusterMesh[],
   cluster: string,
 ): Promise<ClusterMesh> {
+  const found = meshNamed(meshes, cluster);
+  await found.refresh();
+  if (found.manifests?.failure !== undefined)
+    throw new SpiffeError(
+      'FAILED_PRECONDITION',
+      `the mesh ignores all changes to its manifests until this is fixed: ${found.manifests.failure}`,
+    );
+  return found;
+}
+
+/** Like `chooseMesh`, but returns the mesh in whatever state it is. */
+export function meshNamed(meshes: readonly ClusterMesh[], cluster: string): ClusterMesh {
   if (meshes.length === 0)
     throw new SpiffeError(
       'FAILED_PRECONDITION',
@@ -22,13 +34,11 @@ export async function chooseMesh(
       'INVALID_ARGUMENT',
       `cluster must be one of: ${meshes.map(({ name }) => name).join(', ')}`,
     );
-  await found.refresh();
-  if (found.manifests?.failure !== undefined)
-    throw new SpiffeError(
-      'FAILED_PRECONDITION',
-      `the mesh ignores all changes to its manifests until this is fixed: ${found.manifests.failure}`,
-    );
   return found;
+}
+
+export function isUnknownNamespace({ objects }: ClusterMesh, namespace: string): boolean {
+  return namespace !== '' && !objects.namespaces.has(namespace);
 }
 
 export function checkNamespaceExists({ objects }: ClusterMesh, namespace: string): void {

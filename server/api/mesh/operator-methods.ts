@@ -13,15 +13,16 @@ import { checkNamespace } from '../../mesh/report/namespace-check.ts';
 import { podMessages } from '../../mesh/report/pod-messages.ts';
 import { seenBetween } from '../../mesh/report/seen-between.ts';
 import { pagesOf } from '../pages-of.ts';
-import { checkNamespaceExists, chooseMesh } from './choose-mesh.ts';
+import { checkNamespaceExists, chooseMesh, isUnknownNamespace } from './choose-mesh.ts';
 
 /** Serves the operator methods of `sigil.server.v1.Mesh`. */
 export function meshOperatorMethods(meshes: readonly ClusterMesh[]): readonly ServedMethod[] {
   return [
     serveStream(meshService.ListPods, async (stream) => {
       for await (const { cluster, namespace } of stream.messages) {
-        for (const pods of pagesOf(podMessages(await chooseMesh(meshes, cluster), namespace)))
-          await stream.send({ pods });
+        const mesh = await chooseMesh(meshes, cluster);
+        for (const pods of pagesOf(podMessages(mesh, namespace)))
+          await stream.send({ pods, is_unknown_namespace: isUnknownNamespace(mesh, namespace) });
       }
     }),
     serveStream(meshService.ListConnections, async (stream) => {
@@ -33,7 +34,10 @@ export function meshOperatorMethods(meshes: readonly ClusterMesh[]): readonly Se
           ({ from, to }) => from.name.startsWith(prefix) || to.name.startsWith(prefix),
         );
         for (const connections of pagesOf(withVerdicts(mesh, all)))
-          await stream.send({ connections });
+          await stream.send({
+            connections,
+            is_unknown_namespace: isUnknownNamespace(mesh, namespace),
+          });
       }
     }),
     serveUnary(meshService.ExplainCall, async (request) => {

@@ -7,9 +7,10 @@ import { policyApiVersion, readPolicy, type MeshPolicy } from '../../../mesh/pol
 import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
 import { namespaceGaps, watchedSinceMs } from '../../mesh/observations/coverage.ts';
 import { checkPolicies } from '../../mesh/policy/check-policies.ts';
+import { enforcementReport } from '../../mesh/policy/enforcement-report.ts';
 import { resolvePolicy } from '../../mesh/policy/policy-set.ts';
 import { suggestPolicies } from '../../mesh/policy/suggest.ts';
-import { checkNamespaceExists, chooseMesh } from './choose-mesh.ts';
+import { checkNamespaceExists, chooseMesh, meshNamed } from './choose-mesh.ts';
 
 /**
  * Serves the methods of `sigil.server.v1.Mesh` that suggest and check policies. They read the
@@ -23,6 +24,9 @@ export function meshPolicyMethods(meshes: readonly ClusterMesh[]): readonly Serv
     return { mesh, sinceMs: mesh.clock.now() - windowMs };
   };
   return [
+    serveUnary(meshService.GetPolicyStatus, ({ cluster, namespace }) =>
+      enforcementReport(meshNamed(meshes, cluster), namespace),
+    ),
     serveUnary(meshService.SuggestPolicies, async (request) => {
       const { mesh, sinceMs } = await prepare(request);
       const { namespace } = request;

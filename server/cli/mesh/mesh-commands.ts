@@ -12,7 +12,8 @@ import { printMessage } from '../../../common/cli/output.ts';
 import { withProgress } from '../../../common/cli/progress.ts';
 import { systemClock } from '../../../common/clock/clock.ts';
 import { meshService, type MeshConnection } from '../../../common/rpc/services/server-mesh.ts';
-import { adminFlags, withServer } from '../shared/admin-connection.ts';
+import { adminFlags } from '../shared/admin-connection.ts';
+import { requireFlags, warnOfUnknownNamespace, withMesh } from './mesh-connection.ts';
 import { meshPolicyCommands } from './mesh-policy-commands.ts';
 import { connectionsText, findingsText, statusText, verdictsText } from './mesh-text.ts';
 import { clusterFlag } from '../registration/registration-commands.ts';
@@ -34,9 +35,10 @@ const status = defineCommand({
   summary: 'Lists the pods that are in the mesh or should be, and which still accept plaintext',
   flags: listFlags,
   run: async (flags, io) => {
-    const pages = await withServer(flags, io, (client) =>
+    const pages = await withMesh(flags, io, (client) =>
       Array.fromAsync(client.stream(meshService.ListPods, flags)),
     );
+    warnOfUnknownNamespace(io, flags.namespace, pages);
     const pods = pages.flatMap((page) => page.pods);
     printMessage(io, flags.output, { pods }, () => statusText(pods));
     return exitCodes.ok;
@@ -51,9 +53,10 @@ const connections = defineCommand({
     workloads: booleanFlag('One line for each pair of workloads; the same on every server'),
   },
   run: async (flags, io) => {
-    const pages = await withServer(flags, io, (client) =>
+    const pages = await withMesh(flags, io, (client) =>
       Array.fromAsync(client.stream(meshService.ListConnections, flags)),
     );
+    warnOfUnknownNamespace(io, flags.namespace, pages);
     const all = pages.flatMap((page) => page.connections);
     printMessage(io, flags.output, { connections: all }, () =>
       connectionsText(all, flags.workloads ? 'workload' : 'name'),
@@ -131,7 +134,7 @@ const check = defineCommand({
   summary: 'Says what the label sigil/mesh would break in a namespace, and how to prevent it',
   flags: { ...listFlags, namespace: stringFlag('The namespace to check') },
   run: async (flags, io) => {
-    const answer = await withServer(flags, io, (client) =>
+    const answer = await withMesh(flags, io, (client) =>
       client.call(meshService.CheckNamespace, flags),
     );
     printMessage(io, flags.output, answer, () => findingsText(answer.findings));
@@ -144,7 +147,8 @@ const check = defineCommand({
 export const meshCommands = [check, connections, explain, ...meshPolicyCommands, prove, status];
 
 function explainCall(flags: FlagValues<typeof callFlags>, io: CliIo) {
-  return withServer(flags, io, (client) => client.call(meshService.ExplainCall, flags));
+  requireFlags({ from: flags.from, to: flags.to });
+  return withMesh(flags, io, (client) => client.call(meshService.ExplainCall, flags));
 }
 
 function findObjection(

@@ -7,8 +7,9 @@ import { meshService, type ObservationCoverage } from '../../../common/rpc/servi
 import { isJsonObject } from '../../../common/text/json-object.ts';
 import { oneLine } from '../../../common/text/one-line.ts';
 import { span } from '../../console/wording.ts';
-import { adminFlags, withServer } from '../shared/admin-connection.ts';
-import { connectionsText } from './mesh-text.ts';
+import { adminFlags } from '../shared/admin-connection.ts';
+import { requireFlags, withMesh } from './mesh-connection.ts';
+import { connectionsText, policyStatusText } from './mesh-text.ts';
 import { clusterFlag } from '../registration/registration-commands.ts';
 
 const commonFlags = {
@@ -23,7 +24,7 @@ const suggest = defineCommand({
   flags: { ...commonFlags, namespace: stringFlag('The namespace whose pods are called') },
   run: async (flags, io) => {
     const request = { ...flags, window_ms: windowOf(flags.since) };
-    const answer = await withServer(flags, io, (client) =>
+    const answer = await withMesh(flags, io, (client) =>
       client.call(meshService.SuggestPolicies, request),
     );
     const header = coverageLines(answer.coverage ? [answer.coverage] : []).map(
@@ -46,10 +47,10 @@ const check = defineCommand({
     failOnGaps: booleanFlag('Also fail if calls may be missing from the observations'),
   },
   run: async (flags, io) => {
-    if (flags.f === '') throw new SpiffeError('INVALID_ARGUMENT', '-f is required');
+    requireFlags({ f: flags.f });
     const policies = await parsePolicies(await readInput(flags.f, io), flags.f);
     const request = { ...flags, policies, window_ms: windowOf(flags.since) };
-    const answer = await withServer(flags, io, (client) =>
+    const answer = await withMesh(flags, io, (client) =>
       client.call(meshService.CheckPolicies, request),
     );
     const { cut_off: cutOff, cut_off_total: total, warnings, coverage } = answer;
@@ -73,7 +74,20 @@ const check = defineCommand({
   },
 });
 
-export const meshPolicyCommands = [check, suggest];
+const status = defineCommand({
+  path: ['mesh', 'policy', 'status'],
+  summary: 'Lists the policies, and says whether every sidecar has accepted the present ones',
+  flags: { ...adminFlags, cluster: clusterFlag, namespace: stringFlag('Only this namespace') },
+  run: async (flags, io) => {
+    const answer = await withMesh(flags, io, (client) =>
+      client.call(meshService.GetPolicyStatus, flags),
+    );
+    printMessage(io, flags.output, answer, () => policyStatusText(answer));
+    return exitCodes.ok;
+  },
+});
+
+export const meshPolicyCommands = [check, status, suggest];
 
 function windowOf(sinceMs: number): number {
   if (sinceMs >= 0) return Math.ceil(sinceMs);

@@ -4,6 +4,7 @@ import type {
   MeshConnection,
   MeshPod,
   NamespaceFinding,
+  PolicyStatusResponse,
 } from '../../../common/rpc/services/server-mesh.ts';
 import { oneLine } from '../../../common/text/one-line.ts';
 
@@ -65,6 +66,20 @@ export function findingsText(findings: readonly NamespaceFinding[]): string {
   );
   const count = (breaks: string) => findings.filter((one) => one.breaks === breaks).length;
   return `${lines.join('')}Problems with either label: ${count('permissive')}. Only with strict: ${count('strict')}. Notes: ${count('note')}.\n`;
+}
+
+export function policyStatusText(status: PolicyStatusResponse): string {
+  const { enforced, error, waiting, policies } = status;
+  const lines = policies.map(({ namespace, name, reason, message, errors, warnings }) =>
+    withDetails(
+      `${namespace ? `${namespace}/` : 'ClusterMeshPolicy '}${name}: ${reason}: ${message}`,
+      [...errors.map((one) => `error: ${one}`), ...warnings.map((one) => `warning: ${one}`)],
+    ),
+  );
+  const verdict = enforced
+    ? 'Every sidecar has accepted the present policies.'
+    : 'The present policies do not hold everywhere.';
+  return lines.join('') + withDetails(verdict, [error, ...waiting]);
 }
 
 function policyLine({ outcome, message }: CallVerdict['policies'][number]): string {

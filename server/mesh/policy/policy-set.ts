@@ -110,6 +110,11 @@ export class PolicySet {
     return list;
   }
 
+  /** Returns the namespaces that have policies, sorted. */
+  namespaces(): string[] {
+    return [...this.#byNamespace.keys()].sort();
+  }
+
   findObject(namespace: string, name: string): KubeObject | undefined {
     return this.#byKey.get(`${namespace}/${name}`)?.object;
   }

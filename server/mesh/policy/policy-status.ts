@@ -173,7 +173,10 @@ function allowsPlaintext({ rules }: Policy): boolean {
 }
 
 /** Returns one line for each distinct finding, with the first pod that has it. */
-function describePods(pods: readonly Pod[], find: (pod: Pod) => string | undefined): string[] {
+export function describePods(
+  pods: readonly Pod[],
+  find: (pod: Pod) => string | undefined,
+): string[] {
   const lines = [...Map.groupBy(pods, find)].flatMap(([finding, group]) => {
     if (finding === undefined) return [];
     const [first] = group.map(({ key }) => key).sort();
