@@ -6,7 +6,7 @@ here=$(dirname "${BASH_SOURCE[0]}")
 export PATH="$PATH:/usr/sbin"
 
 missing=()
-for pair in nft:nftables ip:iproute2 jq:jq busybox:busybox-static curl:curl systemctl:systemd; do
+for pair in nft:nftables ip:iproute2 jq:jq busybox:busybox-static curl:curl haproxy:haproxy systemctl:systemd; do
   command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}")
 done
 if [ ${#missing[@]} != 0 ]; then

@@ -38,6 +38,16 @@ const scenarios: readonly (readonly [name: string, script: string, expected: str
     'client|MARK no pg_hba.conf entry for host "client"',
   ],
   [
+    'libpq tries its second host when nothing listens on the first',
+    `${psql} -h $web,db -c "select '$mark'"`,
+    'MARK',
+  ],
+  [
+    "a wait loop's connect() is refused by a closed port of a pod, and accepted by a Service",
+    `for to in $web/5432 db/5432; do (: >/dev/tcp/$to) 2>/dev/null && echo open || echo closed; done`,
+    'closed open',
+  ],
+  [
     'a PostgreSQL replica streams from the primary',
     `${psql} -h db -c "create table if not exists t as select '$mark' as mark" -c 'select client_addr, state from pg_stat_replication' 2>/dev/null
     ${psql} -h $replica -c 'table t'`,

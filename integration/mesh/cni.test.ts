@@ -129,6 +129,10 @@ test("a pod with a current sidecar gets the rules that keep client addresses, fo
   assert.match(rules(), /ip daddr 10.0.0.2 redirect to :15038/);
   assert.equal(add({ ...annotations, 'mesh.sigil/client-address': 'false' }).status, 0);
   assert.doesNotMatch(rules(), /10.0.0.2/);
+  // The webhook sets both, so that a plugin without aliases passes on no address.
+  const aliased = { 'mesh.sigil/client-address': 'false', 'mesh.sigil/client-alias': 'true' };
+  assert.equal(add({ ...annotations, ...aliased }).status, 0);
+  assert.match(rules(), /ct original ip daddr \^ 15.0.0.0[^]*10.0.0.2 redirect to :15038/);
   assert.match(
     add({ ...annotations, 'mesh.sigil/plaintext-ports': '1};flush' }).answer.details ?? '',
     /must be ports/,

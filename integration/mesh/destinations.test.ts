@@ -189,7 +189,7 @@ sys.stdin.read()`;
   called.stop();
 });
 
-test('without the agent, known destinations stay mTLS, and a permissive sidecar calls an unknown pod in plaintext', async () => {
+test('without the agent, known destinations stay mTLS, a first call waits for it, and later a permissive sidecar calls an unknown pod in plaintext', async () => {
   assert.equal(await connect(web, orders.address, 7000)('known'), 'known');
   const reloads = () =>
     webSidecar.metric(
@@ -197,6 +197,9 @@ test('without the agent, known destinations stay mTLS, and a permissive sidecar 
     );
   const baseline = await reloads();
   await lab.stopAgent();
+  // A database in the pods' subnet, as on AWS and Azure. Its first call must outwait the restart.
+  const uptime = () => webSidecar.metric('server_uptime');
+  const [waiting, sinceSeconds] = [connect(web, outside.address, 3306)(), await uptime()];
   for (const { service } of [orders, ledger])
     assert.equal(await connect(web, service, 7000)('prefetched'), 'prefetched');
   assert.equal(await connect(web, outside.service, 7100)(), web.address);
@@ -208,7 +211,11 @@ test('without the agent, known destinations stay mTLS, and a permissive sidecar 
   const before = await plaintext();
   assert.equal(await connect(web, permissivePod.address, 7100)(), web.address);
   assert.equal(await plaintext(), before + 1);
+  await eventually('20 s have passed', async () => when((await uptime()) > sinceSeconds + 20), {
+    everyMs: 500,
+  });
   await lab.startAgent({ meshClock: clock });
+  assert.equal(await waiting, 'greeting');
   await eventually('the pod is called with mTLS', async () => {
     await connect(web, permissivePod.address, 7100)();
     return lab.seen.find(({ port, outcome }) => port === 7100 && outcome === 'mtls');

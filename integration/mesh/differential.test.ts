@@ -7,7 +7,7 @@ import { idOf, podRowOf, rowOf } from '../../testkit/mesh/mesh.ts';
 import type { LabPod } from './lab-network.ts';
 import { Lab, type LabSidecar } from './lab.ts';
 import {
-  clientResetsAfterData,
+  resetsAfterData,
   missesEndOfLargeStream,
   play,
   randomScripts,
@@ -68,6 +68,7 @@ async function assertSameAsWithoutMesh(
   from: LabPod,
   to: LabPod,
   isCompared: (script: Script) => boolean = () => true,
+  ignored: readonly string[] = [],
 ) {
   const seen = await play(scripts.filter(isCompared), from, to);
   // Envoy drops close_notify if the socket's buffer is full at that moment; docs/mesh.md lists this difference.
@@ -80,8 +81,10 @@ async function assertSameAsWithoutMesh(
     seen.splice(seen.indexOf(lost), 1, ...(await play([lost.script], from, to)));
   }
   const wanted = expected.filter(({ script }) => isCompared(script));
+  const compared = (result: unknown) =>
+    JSON.stringify(result, (key, value: unknown) => (ignored.includes(key) ? undefined : value));
   const differing = seen.flatMap((one, at) =>
-    JSON.stringify(one) === JSON.stringify(wanted[at])
+    compared(one) === compared(wanted[at])
       ? []
       : `${JSON.stringify(one)}\n   wanted ${JSON.stringify({ ...wanted[at], script: undefined })}`,
   );
@@ -120,15 +123,11 @@ test('a plaintext client and a permissive server observe the same as without the
   assertSameAsWithoutMesh(
     pods.plaintext,
     pods.permissive,
-    (script) => !clientResetsAfterData(script),
+    (script) => !resetsAfterData(script.client),
   ));
 
 test('a meshed client and a server outside the mesh observe the same as without the mesh', () =>
-  assertSameAsWithoutMesh(
-    pods.meshed,
-    pods.outside,
-    ({ server }) => server.at(-1)?.[0] !== 'reset' || server.at(-2)?.[0] !== 'send',
-  ));
+  assertSameAsWithoutMesh(pods.meshed, pods.outside, (script) => !resetsAfterData(script.server)));
 
 test('a strict server gets no connection from a plaintext client, and the client receives no data', async () => {
   // A silent client would wait for the sidecar's timeout.
@@ -155,4 +154,13 @@ test('on a kernel without nft_socket, both ends observe the same over mTLS as wi
   await (await lab.inject(client, 'bare-client', 'strict', { kernelLacks: 'socket' })).started();
   await (await lab.inject(server, 'bare', 'strict', { kernelLacks: 'socket' })).started();
   await assertSameAsWithoutMesh(client, server);
+});
+
+test('under the basic rules, only client addresses and data that a reset follows at once differ', async () => {
+  const [client, server] = [await lab.addPod(), await lab.addPod()];
+  lab.table.change(rowsOf(server, 'basic'));
+  await (await lab.inject(client, 'basic-client', 'strict', { kernelLacks: 'fib' })).started();
+  await (await lab.inject(server, 'basic', 'strict', { kernelLacks: 'fib' })).started();
+  const isCompared = (script: Script) => ![script.client, script.server].some(resetsAfterData);
+  await assertSameAsWithoutMesh(client, server, isCompared, ['peer']);
 });

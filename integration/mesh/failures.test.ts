@@ -51,6 +51,13 @@ function filterAt({ address, address6 }: LabPod, rule: string): () => void {
   return () => shell(`nft delete ${table}`);
 }
 
+/** Sets how long a pod's conntrack remembers a silent, half-closed connection. */
+function shortenHalfClose(pod: LabPod, seconds: number): void {
+  pod.shell(
+    `cd /proc/sys/net/netfilter; echo ${seconds} | tee nf_conntrack_tcp_timeout_close_wait nf_conntrack_tcp_timeout_fin_wait`,
+  );
+}
+
 before(async () => {
   lab.table.change([{ key: markedKey, all_sidecars_marked: true }]);
   await lab.startAgent();
@@ -154,6 +161,20 @@ suite('over time', { concurrency: true }, () => {
       assert.deepEqual(await Promise.all(calls), ['hello', 'hello', 'complete', 'complete']);
     });
 
+  for (const [who, mode] of [
+    ['a meshed client', 'strict'],
+    ['a plaintext client', 'none'],
+  ] as const)
+    test(`${who} gets an answer that comes later after its half-close than conntrack would wait`, async () => {
+      const [client, { pod, server }] = [await addPod(mode), await addServer('permissive')];
+      for (const one of mode === 'none' ? [pod] : [pod, client]) shortenHalfClose(one, 20);
+      const call = start(client, 'half_close', pod.address, 7000);
+      while ((await server.next()) !== 'waiting');
+      assert.equal(await run(client, 'idle', pod.address, 7000, 30), 'hello');
+      server.proceed();
+      assert.equal(await call.next(), 'late');
+    });
+
   const excluded = (side: string) => ({ [`sigil/exclude-${side}bound-ports`]: '7000' });
   for (const [side, addEnds] of [
     [
@@ -165,9 +186,7 @@ suite('over time', { concurrency: true }, () => {
     test(`an answer on an excluded ${side}bound port arrives after conntrack has forgotten the half-closed connection`, async () => {
       const [client, { pod, server }] = await addEnds();
       const meshed = side === 'out' ? client : pod;
-      meshed.shell(
-        'cd /proc/sys/net/netfilter; echo 1 | tee nf_conntrack_tcp_timeout_close_wait nf_conntrack_tcp_timeout_fin_wait',
-      );
+      shortenHalfClose(meshed, 1);
       const call = start(client, 'half_close', pod.address, 7000);
       while ((await server.next()) !== 'waiting');
       await eventually('conntrack forgets it', () =>

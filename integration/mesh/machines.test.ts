@@ -9,6 +9,7 @@
 // The test itself holds the CA of third.test, whose bundle the servers lack at first.
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { constants } from 'node:os';
 import { after, afterEach, before, test } from 'node:test';
 import { connect as connectTls, createServer as createTlsServer } from 'node:tls';
 import { certificatesToPem } from '../../common/x509/pem.ts';
@@ -410,6 +411,12 @@ test('removing the last policy denies the federated caller again', async (t) => 
   web.allow();
   await waitFor(orders, at.web, /failed/);
   assert.match(await call(report, at.web), /answer/);
+});
+
+test('connect() on a virtual machine is refused by a closed port in its networks', async (t) => {
+  await isInstalled(t);
+  const dial = `import socket; print(socket.socket().connect_ex(("${orders.address}", 7999)))`;
+  assert.equal(web.shell(`python3 -c '${dial}'`), `${constants.errno.ECONNREFUSED}\n`);
 });
 
 test('a second mesh install keeps the sidecar, and the rules return after the firewall was reloaded', async (t) => {

@@ -219,7 +219,7 @@ test('the application sees its own address when the pod opts out or has the rule
   }
 });
 
-test('no call fails where the network rewrites the hop limit, with or without TCP timestamps', async (t) => {
+test('no call fails where the network removes both marks of mTLS, with or without TCP timestamps', async (t) => {
   t.after(() => shell('nft delete table inet scrub'));
   for (const [timestamps, port, first] of [
     [1, 7000, 'hello'],
@@ -228,7 +228,7 @@ test('no call fails where the network rewrites the hop limit, with or without TC
     const pod = await lab.addPod();
     pod.shell(`echo ${timestamps} >/proc/sys/net/ipv4/tcp_timestamps`);
     shell(
-      `nft 'table inet scrub { chain c { type filter hook forward priority 0; ip saddr ${pod.address} ip ttl set 64; }; }'`,
+      `nft 'table inet scrub { chain c { type filter hook forward priority 0; ip saddr ${pod.address} ip ttl set 64 tcp flags == syn tcp window set 64240; }; }'`,
     );
     await (await lab.inject(pod, `scrubbed${port}`, 'strict')).started();
     for (let call = 0; call < 2; call++)

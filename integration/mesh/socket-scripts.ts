@@ -69,9 +69,9 @@ export function randomScripts(seed: number, firstPort: number): Script[] {
   });
 }
 
-/** Returns true if the client sends data and resets the connection at once. */
-export function clientResetsAfterData({ client }: Script): boolean {
-  return client.at(-1)?.[0] === 'reset' && client.at(-2)?.[0] === 'send';
+/** Returns true if a side sends data and resets the connection at once. */
+export function resetsAfterData(steps: readonly Step[]): boolean {
+  return steps.at(-1)?.[0] === 'reset' && steps.at(-2)?.[0] === 'send';
 }
 
 /** Returns true if one side received all of a stream that can fill a socket's buffer, and waited in vain for its end. */

@@ -7,8 +7,9 @@
 import type { EnvoyMessage } from '../../envoy/messages.ts';
 import { plaintextCaller } from '../policy/decision.ts';
 import { refusedCaller } from '../policy/grants.ts';
+import { applicationCluster, dialledAddress, ownPortState } from './client-address.ts';
 import { celFormat, readState, stateValue } from './parts.ts';
-import { sidecar, type PortRange } from './sidecar.ts';
+import type { PortRange } from './sidecar.ts';
 
 export const stateKeys = {
   /** The caller's SPIFFE ID, `plaintext` or `refused`. */
@@ -18,8 +19,6 @@ export const stateKeys = {
   ownId: 'sigil.own_id',
   /** The cluster that leads to the application. */
   cluster: 'sigil.cluster',
-  /** The sidecar's port that the rules redirected the connection to. */
-  ownPort: 'sigil.port',
   /** Set while a sidecar that does not wait for its grants has none. */
   isUnrestricted: 'sigil.unrestricted',
 };
@@ -31,12 +30,12 @@ export const callTags = [
 ];
 
 /** Returns the filter state of a connection to an injected sidecar. `caller` is a format. Each value may read earlier ones. */
-export function injectedCallState(caller: string): EnvoyMessage[] {
+export function injectedCallState(caller: string, usesAlias: boolean): EnvoyMessage[] {
   return [
     stateValue(stateKeys.caller, caller),
-    stateValue(stateKeys.ownPort, '%DOWNSTREAM_DIRECT_LOCAL_PORT%'),
+    ownPortState(),
     ...stateForGrants(applicationCluster()),
-    sharedValue('envoy.network.transport_socket.original_dst_address', dialledAddress()),
+    sharedValue('envoy.network.transport_socket.original_dst_address', dialledAddress(usesAlias)),
   ];
 }
 
@@ -88,31 +87,6 @@ export function callerWithoutMtls(
   return celFormat(
     `(${acceptsPlaintext}) && !(${isHttpPort}) ? '${plaintextCaller}' : '${refusedCaller}'`,
   );
-}
-
-/**
- * Decides whether the application sees the client's address. The rules say so by redirecting to one of the two highest of
- * the four inbound ports. All have five digits, so they can be compared as text.
- */
-function keepsClientAddress(): string {
-  return `filter_state['${stateKeys.ownPort}'] >= b'${sidecar.ports.inboundAsClient}'`;
-}
-
-function applicationCluster(): string {
-  const { application, applicationAsClient } = sidecar.clusters;
-  return celFormat(`${keepsClientAddress()} ? '${applicationAsClient}' : '${application}'`);
-}
-
-/**
- * Returns the format of the address that the sidecar dials. To keep the client's address, it dials that address with the
- * application's port, and the rules swap the two ends. Otherwise the value starts with `none`. Envoy skips a value that
- * is not an address, and dials the original destination.
- */
-function dialledAddress(): string {
-  const ifIpv6 = (bracket: string) => `(source.address.startsWith('[') ? '${bracket}' : '')`;
-  const start = celFormat(`${keepsClientAddress()} ? ${ifIpv6('[')} : 'none'`);
-  const end = celFormat(ifIpv6(']'));
-  return `${start}%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%${end}:%DOWNSTREAM_LOCAL_PORT%`;
 }
 
 /** Returns a value that Envoy passes on to the internal listener, and no further. */

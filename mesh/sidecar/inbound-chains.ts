@@ -27,6 +27,8 @@ export interface InboundOptions extends TlsIdentity {
   readonly httpPorts: readonly number[];
   /** If false, every caller is admitted until the agent has sent the pod's grants. */
   readonly waitsForPolicy: boolean;
+  /** If true, the sidecar dials an alias of each client's address; see `client-address.ts`. */
+  readonly usesClientAlias: boolean;
   /** If true, callers of federated trust domains are verified too. */
   readonly isFederated?: boolean | undefined;
 }
@@ -54,7 +56,7 @@ export function inboundChains(options: InboundOptions, ownPorts: readonly number
   for (const port of httpPorts)
     choose(allOf(isToPort(port), isMtls), mtlsChain(`mesh ${port}`, options, readRequests));
   for (const port of httpPorts.filter((one) => hasPort(plaintextPorts, one))) {
-    const chain = plaintextChain(`plaintext ${port}`, plaintextCaller, readRequests);
+    const chain = plaintextChain(`plaintext ${port}`, options, plaintextCaller, readRequests);
     choose(allOf(isToPort(port), isNotTls), chain);
   }
 
@@ -66,7 +68,7 @@ export function inboundChains(options: InboundOptions, ownPorts: readonly number
   if (plaintextPorts.length === 0)
     return { filter_chains: chains, filter_chain_matcher: { matcher_list: { matchers } } };
   const caller = callerWithoutMtls(plaintextPorts, httpPorts);
-  const rest = plaintextChain('plaintext', caller, tcpProxy(sidecar.grants, 'in_plain'));
+  const rest = plaintextChain('plaintext', options, caller, tcpProxy(sidecar.grants, 'in_plain'));
   return {
     filter_chains: [...chains, rest],
     filter_chain_matcher: { matcher_list: { matchers }, on_no_match: useChain(rest.name) },
@@ -86,12 +88,20 @@ function mtlsChain(name: string, options: InboundOptions, proxy: EnvoyMessage): 
     name,
     transport_socket: serverTls(options, options.isFederated),
     transport_socket_connect_timeout: '30s',
-    filters: [setState(injectedCallState(caller), 'on_downstream_tls_handshake'), proxy],
+    filters: [
+      setState(injectedCallState(caller, options.usesClientAlias), 'on_downstream_tls_handshake'),
+      proxy,
+    ],
   };
 }
 
-function plaintextChain(name: string, caller: string, proxy: EnvoyMessage): Chain {
-  return { name, filters: [setState(injectedCallState(caller)), proxy] };
+function plaintextChain(
+  name: string,
+  options: InboundOptions,
+  caller: string,
+  proxy: EnvoyMessage,
+): Chain {
+  return { name, filters: [setState(injectedCallState(caller, options.usesClientAlias)), proxy] };
 }
 
 /** A sidecar offers this ALPN name in its TLS hello. An application's own TLS does not. */

@@ -67,9 +67,11 @@ function listenerFilters(options: InboundOptions, unmarkedPorts: readonly number
   const filters = [servedFilter(enforcement, fetchTimeout, beforeGrants)];
 
   // The rules send a connection to an unmarked port if no sidecar marked it as mTLS. It must not wait for a hello,
-  // because its server may speak first. This filter still sees the sidecar's own port.
+  // because its server may speak first, so it keeps the sidecar's own port until it has passed the inspector. Any other
+  // connection gets its destination back first, because a silent client never reaches the filters after the inspector.
   const skipped = unmarkedPorts.map((port): PortRange => [port, port]);
-  filters.push(disabledOn(skipped, tlsInspector), originalDestination);
+  filters.push(disabledOn(skipped, originalDestination), disabledOn(skipped, tlsInspector));
+  if (unmarkedPorts.length > 0) filters.push(originalDestination);
 
   // Sidecars of 0.2 do not mark their mTLS. While one runs, the agent serves a second inspector here, and otherwise
   // `originalDestination`, which has no effect the second time. This filter sees the application's port.

@@ -81,8 +81,9 @@ function outboundProxy(): EnvoyMessage {
   };
   const clusterTag = { custom_tags: [{ tag: 'cluster', value: '%UPSTREAM_CLUSTER%' }] };
   return tcpProxy(sidecar.clusters.passthrough, 'out', {
-    on_demand: { odcds_config: fromAgent('DELTA_GRPC'), timeout: '15s' },
-    // If the network rewrites the hop limit, the mark is lost. The called pod then resets the first hello, and expects TLS
+    // A call outwaits a restart of the agent. Linux waits about as long for a host that does not answer.
+    on_demand: { odcds_config: fromAgent('DELTA_GRPC'), timeout: '120s' },
+    // A load balancer that proxies TCP loses the marks of mTLS. The called pod then resets the first hello, and expects TLS
     // from then on.
     max_connect_attempts: 3,
     access_log: [

@@ -48,6 +48,8 @@ export interface InjectionSettings {
   /** What sets the redirect rules; `auto` uses the CNI plugin where Pod Security forbids the init container. */
   readonly rules: 'auto' | 'init' | 'cni';
   readonly hasIpv6: boolean;
+  /** True in Compose and on a virtual machine, which have no socket load balancer, and may have no default route for an alias. */
+  readonly isOutsideKubernetes?: boolean;
 }
 
 interface AdmissionContext extends ResourceRules {
@@ -126,6 +128,8 @@ function injectSidecar(
   };
   const plaintextPorts: readonly PortRange[] =
     mode === 'strict' ? record.permissivePorts : [[1, 65_535]];
+  const keepsClientAddress = options['sigil/client-address'] === 'true';
+  const usesClientAlias = keepsClientAddress && settings.isOutsideKubernetes !== true;
   const redirect = {
     args: redirectArguments(options, probes.portsToExclude),
     variables: {
@@ -134,13 +138,15 @@ function injectSidecar(
       SIGIL_PROBE_PORTS: portsText(probes.grpcPorts) || '0',
       SIGIL_CONNECT_CHECK: options['sigil/connect-check'],
       SIGIL_PEER_TIMEOUT: String(options['sigil/peer-timeout']),
+      SIGIL_CLIENT_ALIAS: String(usesClientAlias),
     },
-    keepsClientAddress: options['sigil/client-address'] === 'true',
+    keepsClientAddress,
   };
   const envoy = {
     ...settings,
     ...record,
     plaintextPorts,
+    usesClientAlias,
     serverFirstPorts: serverFirstPorts(options),
     probes: probes.routes,
     socketPath: `${socketFolder}/${settings.socketName}`,
@@ -186,7 +192,8 @@ function injectSidecar(
       ...annotations,
       [cniAnnotations.redirect]: forCni(redirect.args.join(' ')),
       ...Object.fromEntries(variablesForCni),
-      [cniAnnotations.clientAddress]: forCni(redirect.keepsClientAddress ? undefined : 'false'),
+      // A plugin that knows no aliases would show them to the application, so it must pass on no client's address.
+      [cniAnnotations.clientAddress]: forCni('false'),
     },
     '/spec/volumes': [...volumes.filter(({ name }) => name !== socketVolumeName), socket],
     '/spec/initContainers': [...added, ...ownInit],

@@ -94,4 +94,5 @@ const placeholders = {
   csiDriver: '',
   socketName: 'api.sock',
   rules: 'init',
+  isOutsideKubernetes: true,
 } as const;

@@ -36,7 +36,7 @@ export const lingerMs = 10_000;
 export const maxSurplusClusters = 128;
 const usualPortsPerAddress = 8;
 export const minGenerationMs = 60_000;
-/** How long after the loss of the server a strict sidecar holds calls to unknown addresses. Envoy gives up a call after 15 s. */
+/** How long after the loss of the server a strict sidecar holds calls to unknown addresses. A sidecar before 0.4 gives up a call after 15 s. */
 export const holdUnknownMs = 14_500;
 const holdRecheckMs = 250;
 /** The most prefixes that are taken from the version that a sidecar holds. */
