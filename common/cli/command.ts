@@ -29,6 +29,8 @@ interface CommandDefinition<F extends Flags> {
    * arguments are rejected.
    */
   readonly operand?: string;
+  /** The flags that may also be given without their names, in this order. Not with `operand`. */
+  readonly positionalFlags?: readonly string[];
   /** The prefix of the error message when `run` throws. Defaults to `Error: `. */
   readonly errorPrefix?: string;
   /**
@@ -49,6 +51,7 @@ export interface Command {
   readonly summary: string;
   readonly flags: Flags;
   readonly operand?: string;
+  readonly positionalFlags?: readonly string[];
   readonly errorPrefix: string;
   run(
     flags: Readonly<Record<string, unknown>>,
@@ -64,6 +67,7 @@ export function defineCommand<const F extends Flags>(definition: CommandDefiniti
     summary: definition.summary,
     flags: definition.flags,
     ...(definition.operand === undefined ? {} : { operand: definition.operand }),
+    ...(definition.positionalFlags && { positionalFlags: definition.positionalFlags }),
     errorPrefix: definition.errorPrefix ?? 'Error: ',
     // The values were parsed with this definition's own flags.
     run: (flags, io, given, operand) => definition.run(flags as FlagValues<F>, io, given, operand),

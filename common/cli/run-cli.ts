@@ -102,12 +102,16 @@ interface ParsedFlags {
 /** Returns undefined if help was requested. */
 function parseFlags(command: Command, words: readonly string[]): ParsedFlags | undefined {
   let operand = '';
-  const given = readArguments(words, command.flags, (word) => {
+  const positional: string[] = [];
+  const named = readArguments(words, command.flags, (word) => {
+    const name = command.positionalFlags?.[positional.length];
+    if (name !== undefined) return positional.push(`-${name}=${word}`) > 0;
     if (command.operand === undefined || operand !== '') return false;
     operand = word;
     return true;
   });
-  if (given === undefined) return undefined;
+  if (named === undefined) return undefined;
+  const given = [...(readArguments(positional, command.flags) ?? []), ...named];
   if (command.operand !== undefined && operand === '') {
     throw new SpiffeError('USAGE', `${command.operand} is required`);
   }

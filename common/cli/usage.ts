@@ -79,6 +79,7 @@ function usageLine(program: string, command: Command): string {
     ...command.path,
     ...flags,
     ...(command.operand === undefined ? [] : [command.operand]),
+    ...(command.positionalFlags ?? []).map((name) => name.toUpperCase()),
   ].join(' ');
 }
 
