@@ -1,9 +1,7 @@
-import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { platform } from 'node:os';
 import { defineCommand, exitCodes } from '../../common/cli/command.ts';
 import { listFlag, stringFlag } from '../../common/cli/flags.ts';
 import { versionAbove } from '../../common/cli/version.ts';
-import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Override } from '../../mesh/compose/override.ts';
 
 export const composeGenerate = defineCommand({
@@ -22,61 +20,49 @@ export const composeGenerate = defineCommand({
     agentImage: stringFlag('The image of the agent. By default, Compose builds it'),
     envoyImage: stringFlag('The image of the sidecars: Envoy 1.40 or newer'),
   },
-  async run(flags, { env, stdout }) {
+  async run(flags, { env, stderr, stdout }, given) {
     const { generateCompose } = await import('../../mesh/compose/generate.ts');
-    const [first, ...others] = flags.f.length > 0 ? flags.f : findComposeFiles();
-    if (first === undefined)
-      throw new SpiffeError(
-        'INVALID_ARGUMENT',
-        'this folder has no Compose file; name one with -f',
-      );
-    const policies = flags.policies || join(dirname(flags.o), 'sigil-policies');
-    const { namespace, services } = await generateCompose({
+    const { findKernelWarnings, findOtherSocket } = await import('../../mesh/compose/warnings.ts');
+    const result = await generateCompose({
       ...flags,
-      files: [first, ...others],
+      files: flags.f,
       envFiles: flags.envFile,
       env,
       output: flags.o,
-      policies,
+      trustDomain: given.has('trustDomain') ? flags.trustDomain : '',
       images: { server: flags.serverImage, agent: flags.agentImage, envoy: flags.envoyImage },
       version: versionAbove(import.meta.url),
+      publishesConsole: platform() !== 'linux',
     });
+    const { envFiles, files, images, namespace, policies, services, warnings } = result;
+    const kernelWarnings = await findKernelWarnings(images.agent, env);
+    for (const warning of [...warnings, ...(kernelWarnings ?? [])])
+      stderr.write(`Warning: ${warning}.\n`);
     const compose = [
       'docker compose',
-      ...flags.envFile.map((file) => `--env-file ${quoted(file)}`),
-      ...[first, ...others, flags.o].map((file) => `-f ${quoted(file)}`),
+      ...envFiles.map((file) => `--env-file ${quoted(file)}`),
+      ...[...files, flags.o].map((file) => `-f ${quoted(file)}`),
     ].join(' ');
     const width = Math.max(0, ...services.map(({ name }) => name.length));
     stdout.write(`Wrote ${flags.o}. The namespace is ${namespace}, and policies go into ${policies}.
 
 ${services.map((one) => `  ${one.name.padEnd(width)}  ${serviceText(one)}\n`).join('')}
-${socketHint(env)}Start the project, and print the link to its console:
+${socketHint(findOtherSocket(env))}Start the project, and print the link to its console:
 
   ${compose} up --wait
   ${compose} logs sigil-console
-`);
+${kernelWarnings === undefined ? firstStartHint : ''}`);
     return exitCodes.ok;
   },
 });
 
-/** Returns the files that Compose reads when it is given none. */
-function findComposeFiles(): string[] {
-  const find = (suffix: string) =>
-    ['compose', 'docker-compose']
-      .flatMap((name) => [`${name}${suffix}.yaml`, `${name}${suffix}.yml`])
-      .find((file) => existsSync(file));
-  const [main, override] = [find(''), find('.override')];
-  return main === undefined ? [] : [main, ...(override === undefined ? [] : [override])];
-}
+const firstStartHint = `
+The first start builds or pulls the images, which takes a few minutes. Generate again after it to learn whether the
+kernel lacks a feature of the mesh.
+`;
 
-/**
- * Returns a hint if DOCKER_HOST differs from the socket that the agent will mount. With
- * Docker in a virtual machine the default is still right, because mounts use the paths in there.
- */
-function socketHint(env: Readonly<Record<string, string | undefined>>): string {
-  const socket = /^unix:\/\/(.+)/.exec(env['DOCKER_HOST'] ?? '')?.[1];
-  if (socket === undefined || env['SIGIL_DOCKER_SOCKET']) return '';
-  if (['/var/run/docker.sock', '/run/docker.sock'].includes(socket)) return '';
+function socketHint(socket: string | undefined): string {
+  if (socket === undefined) return '';
   return `The agent needs Docker's socket, and DOCKER_HOST is not the default one.
 Unless Docker runs in a virtual machine, as Docker Desktop does, run this first:
 

@@ -27,7 +27,7 @@ export const guide: Guide = {
     validate: '-config agent.conf',
     'config show': '-config agent.conf',
     healthcheck: '-socketPath /run/sigil/api.sock',
-    'compose generate': '-f compose.yaml -o compose.sigil.yaml',
+    'compose generate': '-o compose.sigil.yaml',
     'envoy bootstrap':
       '-nodeID web -inbound port=8443,app_port=8080,allow=spiffe://example.org/api',
     'envoy lint': 'envoy.yaml',

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, win32 } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { temporaryFolder } from '../../testkit/temporary-folder.ts';
-import { generateCompose } from './generate.ts';
+import { composePath, generateCompose } from './generate.ts';
 import { createOverride } from './override.ts';
 import { parseProject } from './project.ts';
 
@@ -87,6 +87,18 @@ test("createOverride leaves out a service that runs as the sidecar's user", () =
   const { document, services } = overrideOf({ web: { user: '1337:1337' } });
   assert.match(JSON.stringify(services), /runs as user 1337/);
   assert.equal(document.services['web'], undefined);
+});
+
+test('composePath is relative only inside the project, also on Windows', () => {
+  assert.equal(composePath('/shop', '/shop/a$b'), './a$$b');
+  assert.equal(composePath('/home/shop', '/home/sigil'), '/home/sigil');
+  assert.equal(composePath('D:\\shop', 'D:\\shop\\a\\b', win32), './a/b');
+  assert.equal(composePath('D:\\shop', 'C:\\npm\\sigil', win32), 'C:\\npm\\sigil');
+});
+
+test('parseProject names a mistyped setting of the mesh', () => {
+  const project = { name: 'shop', 'x-sigil-mesh': { namspace: 'a' } };
+  assert.throws(() => parseProject(project), /x-sigil-mesh: .*"namspace"/);
 });
 
 function generateIn(folder: string, output: string) {

@@ -15,6 +15,7 @@ import {
   workloadsMount,
   type ControlPlaneOptions,
 } from './control-plane.ts';
+import { overrideHeader } from './project-files.ts';
 import { replicasOf, type ComposeProject, type ComposeService } from './project.ts';
 import {
   findExclusion,
@@ -24,8 +25,21 @@ import {
   type Replica,
 } from './service-workload.ts';
 
-interface OverrideOptions extends ControlPlaneOptions {
+export interface OverrideOptions extends ControlPlaneOptions {
   readonly version: string;
+  /** True if no registry has the images of server and agent. */
+  readonly hasLocalImages?: boolean;
+  /** Puts the console on a published port. Under Docker Desktop, the host's network is that of a virtual machine. */
+  readonly publishesConsole?: boolean;
+  /** Takes sidecars and network containers out of their profiles, so that `down` removes them all. */
+  readonly isForTeardown?: boolean;
+  /** The container of `docker compose run`, to which this file gives a network namespace and a sidecar of its own. */
+  readonly oneOff?: OneOff | undefined;
+}
+
+export interface OneOff extends Replica {
+  /** The values of `--publish`. */
+  readonly publish: readonly string[];
 }
 
 export interface Override {
@@ -36,7 +50,8 @@ export interface Override {
   ))[];
 }
 
-export const overrideHeader = '# Written by "sigil-agent compose generate".';
+/** The label of the server's container that holds the default namespace. */
+export const namespaceLabel = 'sigil/namespace';
 
 export function networkServiceOf(copy: string): string {
   return `${copy}-sigil-network`;
@@ -44,7 +59,7 @@ export function networkServiceOf(copy: string): string {
 
 /** Throws INVALID_ARGUMENT, which names the service. */
 export function createOverride(project: ComposeProject, options: OverrideOptions): Override {
-  const base = controlPlane(options);
+  const base = controlPlaneOf(options);
   const services = new Map<string, object>();
   const report: Override['services'][number][] = [];
   const workloadNames = new Set<string>();
@@ -64,18 +79,29 @@ export function createOverride(project: ComposeProject, options: OverrideOptions
       continue;
     }
     try {
+      const { oneOff } = options;
       for (const copy of copiesOf(name, service)) {
         const pod = podOf({ name, copy, service }, project, options);
         if (workloadNames.has(pod.workloadName))
           throw new Error(`another service is also named ${pod.workloadName} in the mesh`);
         workloadNames.add(pod.workloadName);
-        const joined = joinSettings(copy, service, project);
         if (copy === name) {
-          services.set(name, { ...joined, ...resets(service) });
+          const host = oneOff?.name === name ? oneOff.copy : copy;
+          services.set(name, { ...joinSettings(host, service, project), ...resets(service) });
           report.push({ name, spiffeId: pod.spiffeId, plaintextPorts: pod.plaintextPorts });
-        } else add(copy, { ...copyOf(project.templates[name] ?? {}), ...joined });
+        } else
+          add(copy, {
+            ...copyOf(project.templates[name] ?? service, service),
+            ...joinSettings(copy, service, project),
+          });
         add(networkServiceOf(copy), pod.network);
         add(sidecarServiceOf(copy), pod.sidecar);
+      }
+      if (oneOff?.name === name) {
+        const pod = podOf(oneOff, project, options);
+        const ports = [...oneOff.service.ports, ...oneOff.publish];
+        add(networkServiceOf(oneOff.copy), { ...pod.network, ports });
+        add(sidecarServiceOf(oneOff.copy), pod.sidecar);
       }
     } catch (cause) {
       throw new SpiffeError('INVALID_ARGUMENT', `service ${name}: ${messageOf(cause)}`, { cause });
@@ -94,11 +120,37 @@ export function createOverride(project: ComposeProject, options: OverrideOptions
 }
 
 /** Replicas cannot share a network container, so each after the first becomes a service of its own. */
-function copiesOf(name: string, service: ComposeService): string[] {
+export function copiesOf(name: string, service: ComposeService): string[] {
   const length = Math.max(1, replicasOf(service));
   return Array.from({ length }, (_, index) =>
     index === 0 ? name : `${name}-replica-${index + 1}`,
   );
+}
+
+function controlPlaneOf(options: OverrideOptions) {
+  const base = controlPlane(options);
+  const { 'sigil-server': server, 'sigil-agent': agent, 'sigil-console': web } = base.services;
+  const pull = pullPolicyOf(options);
+  // Docker chooses a free port, because a fixed one that is in use would fail the start.
+  const published = {
+    network_mode: 'bridge',
+    ports: ['127.0.0.1:${SIGIL_CONSOLE_PORT:-}:8090'],
+    command: [
+      ...web.command.filter((word) => !/^-(port|orFreePort)\b/.test(word)),
+      ...['-address=0.0.0.0', '-url=http://127.0.0.1:8090'],
+    ],
+  };
+  const services = {
+    ...base.services,
+    'sigil-server': { ...server, ...pull, labels: { [namespaceLabel]: options.namespace } },
+    'sigil-agent': { ...agent, ...pull },
+    'sigil-console': { ...web, ...pull, ...(options.publishesConsole && published) },
+  };
+  return { ...base, services };
+}
+
+function pullPolicyOf({ hasLocalImages }: OverrideOptions) {
+  return hasLocalImages ? { pull_policy: 'never' } : {};
 }
 
 function podOf(replica: Replica, project: ComposeProject, options: OverrideOptions) {
@@ -107,7 +159,8 @@ function podOf(replica: Replica, project: ComposeProject, options: OverrideOptio
   const workload = workloadOf(replica, { namespace, agent: agentIdOf(trustDomain) });
   const hasIpv6 = Object.keys(service.networks).some((one) => project.networks[one]?.enable_ipv6);
   const { envoyArguments, redirect } = sidecarOf(workload, { trustDomain, version, hasIpv6 });
-  const common = { ...confined, read_only: true, profiles: service.profiles };
+  const profiles = options.isForTeardown ? undefined : service.profiles;
+  const common = { ...confined, read_only: true, profiles };
   const { metadata, spec } = workload;
   return {
     workloadName: metadata.name,
@@ -115,6 +168,7 @@ function podOf(replica: Replica, project: ComposeProject, options: OverrideOptio
     plaintextPorts: redirect.variables['SIGIL_PLAINTEXT_PORTS'] ?? '0',
     network: {
       image: images.agent,
+      ...pullPolicyOf(options),
       ...common,
       ...Object.fromEntries(
         networkKeys.flatMap((key) =>
@@ -131,7 +185,12 @@ function podOf(replica: Replica, project: ComposeProject, options: OverrideOptio
       },
       tmpfs: ['/tmp'],
       volumes: [workloadsMount],
-      healthcheck: { ...pacedHealthcheck('sigil-compose-network', 'check'), retries: 6 },
+      healthcheck: {
+        ...pacedHealthcheck('sigil-compose-network', 'check'),
+        // After `restart`, the sidecar waits for server and agent to start again.
+        start_period: '120s',
+        retries: 6,
+      },
       depends_on: { 'sigil-agent': { condition: 'service_healthy' } },
     },
     sidecar: {
@@ -162,7 +221,10 @@ function networksOf(replica: Replica, project: ComposeProject) {
   return Object.fromEntries(
     Object.entries(service.networks).map(([network, given]) => [
       network,
-      { ...given, aliases: [...new Set([...names, ...(given?.aliases ?? [])])] },
+      {
+        ...given,
+        aliases: replica.isUnnamed ? [] : [...new Set([...names, ...(given?.aliases ?? [])])],
+      },
     ]),
   );
 }
@@ -193,13 +255,22 @@ function resets(service: ComposeService) {
   };
 }
 
-function copyOf(template: Readonly<Record<string, unknown>>) {
+function copyOf(template: Readonly<Record<string, unknown>>, service: ComposeService) {
   const { deploy } = template as Pick<ComposeService, 'deploy'>;
+  const entries = Object.entries(template).filter(([key]) => !movedKeys.includes(key));
+  // Compose mistakes a path that is still a variable for a named volume, or for a relative path.
+  const paths = ['volumes', 'devices', 'env_file'].filter(
+    (key) => key in service && JSON.stringify(template[key] ?? '').includes('$'),
+  );
+  const [build, resolvedBuild] = [template['build'], service['build']] as Build[];
   return {
-    ...Object.fromEntries(Object.entries(template).filter(([key]) => !movedKeys.includes(key))),
+    ...Object.fromEntries([...entries, ...paths.map((key) => [key, service[key]] as const)]),
+    ...(build?.context?.includes('$') && { build: { ...build, context: resolvedBuild?.context } }),
     ...(deploy?.replicas !== undefined && { deploy: { ...deploy, replicas: 1 } }),
   };
 }
+
+type Build = { readonly context?: string } | undefined;
 
 function settingOf({ name, service }: Replica, project: ComposeProject, key: string): unknown {
   return project.hasIncludes ? service[key] : (project.templates[name]?.[key] ?? service[key]);

@@ -1,62 +1,78 @@
-import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { promisify } from 'node:util';
 import { z } from 'zod';
 import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { docker } from './docker.ts';
+import { composeCall, isFile, type ProjectFiles } from './project-files.ts';
 
 export type ComposeService = z.output<typeof serviceSchema>;
 
 /** A project as `docker compose config` resolves it. Values keep Compose's escaping of `$`. */
 export interface ComposeProject extends z.output<typeof projectSchema> {
+  readonly settings: z.output<typeof settingsSchema>;
   /** The services with their variables unresolved, so that a copied setting follows its variables and holds no secret. */
   readonly templates: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   /** An included file may have variables of its own, which the generated file cannot see. */
   readonly hasIncludes: boolean;
 }
 
-/** Runs `docker compose config` with all profiles. Throws INVALID_ARGUMENT with Compose's own error. */
-export async function readProject(
-  files: readonly string[],
-  envFiles: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<ComposeProject> {
-  const composeOptions = [
-    ...files.map((file) => `--file=${file}`),
-    ...envFiles.map((file) => `--env-file=${file}`),
-  ];
-  const config = async (...more: string[]): Promise<unknown> => {
-    const words = ['compose', ...composeOptions, '--profile=*', 'config', '--format=json', ...more];
-    try {
-      const options = { env, maxBuffer: 256 * 1024 * 1024 };
-      return JSON.parse((await promisify(execFile)('docker', words, options)).stdout);
-    } catch (cause) {
-      const { code, stderr = '' } = cause as { code?: unknown; stderr?: string };
-      const reason =
-        code === 'ENOENT'
-          ? 'docker is not on the PATH; install Docker with Compose 2.24.4 or newer'
-          : `docker compose config failed: ${stderr.trim() || messageOf(cause)}`;
-      throw new SpiffeError('INVALID_ARGUMENT', reason);
-    }
-  };
-  const project = parseProject(await config());
-  const raw = await config('--no-interpolate');
-  const { services: templates = {} } = raw as { services?: ComposeProject['templates'] };
-  const hasIncludes = files.some((file) => /\binclude["']?\s*:/.test(readFileSync(file, 'utf8')));
-  return { ...project, templates, hasIncludes };
+/**
+ * Runs `docker compose config` with all profiles, and leaves out the checks that a profile which is off need not pass. The
+ * result has no templates. Throws INVALID_ARGUMENT with Compose's own error.
+ */
+export async function readProject(source: ProjectFiles): Promise<ComposeProject> {
+  const resolved = await config(source, '--no-env-resolution').catch((error: unknown) => {
+    // Compose has this flag since 2.35.
+    if (messageOf(error).includes('unknown flag')) return config(source);
+    throw error;
+  });
+  return parseProject(resolved);
 }
 
-export function parseProject(config: unknown): z.output<typeof projectSchema> {
-  return projectSchema.parse(config);
+/** Returns no templates if Compose cannot load the project without its variables, as when one of them names a dependency. */
+export async function readTemplates(source: ProjectFiles) {
+  const raw = await config(source, '--no-interpolate').catch(() => ({}));
+  const { services: templates = {} } = raw as { services?: ComposeProject['templates'] };
+  const hasIncludes = source.files.some(
+    (file) => !isFile(file) || /\binclude["']?\s*:/.test(readFileSync(file, 'utf8')),
+  );
+  return { templates, hasIncludes };
+}
+
+/** Throws INVALID_ARGUMENT for invalid settings of the mesh. */
+export function parseProject(resolved: unknown): ComposeProject {
+  const project = projectSchema.parse(resolved);
+  const { data: settings, error } = settingsSchema.safeParse(project[settingsKey] ?? {});
+  if (settings !== undefined) return { ...project, settings, templates: {}, hasIncludes: false };
+  const reasons = error.issues.map(
+    ({ path, message }) => `${[settingsKey, ...path].join('.')}: ${message}`,
+  );
+  throw new SpiffeError('INVALID_ARGUMENT', reasons.join('; '));
 }
 
 export function replicasOf({ deploy, scale }: ComposeService): number {
   return scale ?? deploy?.replicas ?? 1;
 }
 
+async function config(source: ProjectFiles, ...flags: readonly string[]): Promise<unknown> {
+  const command = ['--profile=*', 'config', '--format=json', '--no-consistency', ...flags];
+  return JSON.parse((await docker(composeCall(source, command))).stdout);
+}
+
+const settingsKey = 'x-sigil-mesh';
+
+/** The settings that a project gives its mesh, in an extension field of its Compose file. */
+const settingsSchema = z.strictObject({
+  namespace: z.string().optional(),
+  trustDomain: z.string().optional(),
+  /** Relative to the project's folder. */
+  policies: z.string().optional(),
+});
+
 const serviceSchema = z.looseObject({
   container_name: z.string().optional(),
   depends_on: z.record(z.string(), z.looseObject({})).default({}),
   deploy: z.looseObject({ replicas: z.number().optional() }).optional(),
+  environment: z.record(z.string(), z.unknown()).default({}),
   expose: z.array(z.coerce.string()).default([]),
   labels: z.record(z.string(), z.string()).default({}),
   links: z.array(z.string()).default([]),
@@ -74,6 +90,7 @@ const serviceSchema = z.looseObject({
 
 const projectSchema = z.object({
   name: z.string(),
+  [settingsKey]: z.unknown().optional(),
   services: z.record(z.string(), serviceSchema).default({}),
   networks: z
     .record(z.string(), z.looseObject({ enable_ipv6: z.boolean().optional() }))

@@ -15,6 +15,8 @@ export interface Replica {
   readonly name: string;
   readonly copy: string;
   readonly service: ComposeService;
+  /** True if other containers do not find it by the service's names. */
+  readonly isUnnamed?: boolean;
 }
 
 /** Compose fills this in at each command, so the file works under any project name. */

@@ -243,9 +243,13 @@ test('compose generate prints the variable to set when DOCKER_HOST names another
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'compose.yaml'), 'services: { web: { image: nginx } }\n');
   const socket = join(folder, 'my docker.sock');
+  // The check of the kernel must reach none of these sockets.
+  const onlyCompose = `#!/bin/sh\n[ "$1" = compose ] && PATH='${process.env['PATH']}' exec docker "$@"\n`;
+  writeFileSync(join(folder, 'docker'), onlyCompose, { mode: 0o755 });
+  const path = `PATH=${folder}:${process.env['PATH']}`;
   const generate = (...variables: readonly string[]) =>
     runCliOrFail([
-      ...['env', '-u', 'DOCKER_HOST', '-u', 'SIGIL_DOCKER_SOCKET', ...variables],
+      ...['env', '-u', 'DOCKER_HOST', '-u', 'SIGIL_DOCKER_SOCKET', path, ...variables],
       ...[process.execPath, join(projectRoot, 'agent/main.ts'), 'compose', 'generate'],
       ...['-f', join(folder, 'compose.yaml'), '-o', join(folder, 'compose.sigil.yaml')],
     ]);
