@@ -1,4 +1,4 @@
-# Server and agent from an installed package, for projects that use it: `sigil/testing` and Compose build them when the Docker
+# Server and agent from an installed package, for projects that use it: `sigil/testing`, `sigil compose` and Compose build them when the Docker
 # engine has no such images. The context is the package; in a checkout the Dockerfile of its root is used.
 ARG NODE_IMAGE=node:24-bookworm-slim
 
@@ -9,7 +9,9 @@ RUN if command -v apt-get >/dev/null; then \
   fi
 WORKDIR /opt/sigil
 COPY package.json LICENSE NOTICE ./
-RUN npm install --omit=dev --ignore-scripts --no-audit --no-fund --no-package-lock && rm -rf node_modules/node-linux-*
+# npm would download the optional Node, and resolve the development packages that it omits.
+RUN npm pkg delete devDependencies optionalDependencies \
+ && npm install --ignore-scripts --no-audit --no-fund --no-package-lock
 COPY dist dist
 RUN ln -s /opt/sigil/dist/agent/main.js /usr/local/bin/sigil-agent \
  && ln -s /opt/sigil/dist/server/main.js /usr/local/bin/sigil-server
