@@ -32,6 +32,12 @@ module.exports = {
       to: { path: '^(agent|server)/', pathNot: '^$1/' },
     },
     {
+      name: 'no-component-imports-cli',
+      severity: 'error',
+      from: { path: '^(agent|server|sds|common|envoy|mesh|testcontainers)/' },
+      to: { path: '^cli/' },
+    },
+    {
       name: 'plugins-are-independent',
       severity: 'error',
       from: { path: pluginFolder },
@@ -41,7 +47,7 @@ module.exports = {
       name: 'plugins-wired-in-catalog-only',
       severity: 'error',
       from: {
-        path: '^(agent|server|sds|common|envoy|mesh|testcontainers)/',
+        path: '^(agent|server|cli|sds|common|envoy|mesh|testcontainers)/',
         pathNot: [test, '^(agent|server)/catalog/', '^(agent|server)/plugins/'],
       },
       to: { path: pluginFolder },
@@ -58,13 +64,13 @@ module.exports = {
     {
       name: 'testkit-stays-in-tests',
       severity: 'error',
-      from: { path: '^(agent|server|sds|common|envoy|mesh|testcontainers)/', pathNot: test },
+      from: { path: '^(agent|server|cli|sds|common|envoy|mesh|testcontainers)/', pathNot: test },
       to: { path: '^(testkit|integration)/' },
     },
     {
       name: 'product-imports-no-testcontainers',
       severity: 'error',
-      from: { path: '^(agent|server|sds|common|envoy|mesh)/' },
+      from: { path: '^(agent|server|cli|sds|common|envoy|mesh)/' },
       to: { path: '^testcontainers/' },
     },
     {

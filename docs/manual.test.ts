@@ -26,7 +26,7 @@ const exists = (path: string) => existsSync(join(root, path));
 const allPages = globSync(['*.md', 'docs/**/*.md'], { cwd: root });
 /** The reference is generated from the code, so only its links can be wrong. */
 const pages = allPages.filter((path) => !path.startsWith('docs/reference/'));
-const sources = globSync('{agent,server,sds,common,envoy,mesh}/**/*.ts', { cwd: root }).filter(
+const sources = globSync('{agent,server,cli,sds,common,envoy,mesh}/**/*.ts', { cwd: root }).filter(
   (path) => !path.endsWith('.test.ts'),
 );
 

@@ -13,8 +13,8 @@ if [ ! -x node_modules/.bin/tsc ]; then
   exit 1
 fi
 
-components=(agent server sds common envoy mesh testcontainers)
-programs=(agent/main.js server/main.js)
+components=(agent server cli sds common envoy mesh testcontainers)
+programs=(agent/main.js server/main.js cli/main.js)
 
 # Built beside and moved at the end: a failed build leaves the last good one.
 mkdir -p node_modules/.cache
@@ -49,7 +49,7 @@ if ! compgen -G 'node_modules/@rolldown/binding-*' >/dev/null; then
 fi
 # The bundler must know the modules for ES modules, as Node does by the package.json above dist.
 echo '{ "type": "module" }' >"$staging/package.json"
-node scripts/bundle/bundle.ts "$staging" agent server
+node scripts/bundle/bundle.ts "$staging" agent server+cli
 node scripts/bundle/write-bytecode.ts "$staging/agent/bundle"
 rm "$staging/package.json"
 

@@ -27,7 +27,7 @@ node scripts/checks/exports.ts
 step 'direction rules'
 cruised=$(mktemp)
 trap 'rm -f "$cruised"' EXIT
-depcruise --config .dependency-cruiser.cjs --output-type json agent common envoy mesh sds server testcontainers compose observability integration simulation testkit scripts >"$cruised"
+depcruise --config .dependency-cruiser.cjs --output-type json agent cli common envoy mesh sds server testcontainers compose observability integration simulation testkit scripts >"$cruised"
 # The exit code alone proves nothing: a tool that resolves no module finds no violation.
 modules=$(node -p 'JSON.parse(require("node:fs").readFileSync(process.argv[1], "utf8")).modules.filter((m) => m.source.endsWith(".ts") && m.dependencies.length > 0).length' "$cruised")
 if [ "$modules" -lt 50 ]; then

@@ -20,7 +20,7 @@ if [ "${1:-}" = --coverage ]; then
   mkdir -p coverage
   # V8 reports less exact coverage for code from the compile cache.
   export NODE_DISABLE_COMPILE_CACHE=1
-  flags+=(--experimental-test-coverage '--test-coverage-include={agent,common,envoy,mesh,sds,server}/**/*.ts'
+  flags+=(--experimental-test-coverage '--test-coverage-include={agent,cli,common,envoy,mesh,sds,server}/**/*.ts'
     '--test-coverage-exclude=**/*.test.ts' --test-reporter=lcov --test-reporter-destination=coverage/lcov.info)
   shift
 fi

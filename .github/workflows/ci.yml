@@ -56,3 +56,38 @@ jobs:
         run: sudo --preserve-env env "PATH=$PATH" .ci/run "$SUITE"
       # The cache is saved by the runner's user.
       - run: sudo mkdir -p "$XDG_CACHE_HOME" && sudo chown -R "$USER" "$XDG_CACHE_HOME"
+  tarball:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: npm ci && bash scripts/pack.sh
+      - uses: actions/upload-artifact@v4
+        with:
+          name: tarball
+          path: sigil-*.tgz
+  # These runners have no Docker for Linux containers, and no cluster.
+  sigil-command:
+    needs: tarball
+    runs-on: ${{ matrix.os }}
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-15, windows-2025]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - uses: actions/download-artifact@v4
+        with:
+          name: tarball
+      - run: npm install -g ./sigil-*.tgz
+        shell: bash
+      # In each system's own shell.
+      - run: sigil help explain
+      - run: kubectl-sigil --version
+      - run: npm ci --ignore-scripts
+      - run: node --test "cli/**/*.test.ts"

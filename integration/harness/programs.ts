@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
 import { connect } from 'node:net';
+import { resolve } from 'node:path';
 import { hangDeadlineMs } from './poll.ts';
 import { childEnvironment, projectRoot } from './project.ts';
 
@@ -14,6 +15,12 @@ export const sigilPrograms: Programs = {
   server: [process.execPath, mainOf('server')],
   agent: [process.execPath, mainOf('agent')],
 };
+
+/** Defines `sigil` in a shell. */
+export const sigilFunction = `sigil() { '${process.execPath}' '${resolve(projectRoot, mainOf('cli'))}' "$@"; }`;
+
+/** Defines `sigil` for a cluster. The checkout has a Compose file, and `sigil` must not look for its project in this machine's Docker. */
+export const sigilFunctionWithoutDocker = `export DOCKER_HOST=unix:///dev/null\n${sigilFunction}`;
 
 function mainOf(program: string): string {
   const dist = process.env['SIGIL_TEST_DIST'];

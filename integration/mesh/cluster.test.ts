@@ -9,6 +9,7 @@ import { Deployment } from '../kubernetes/deployment.ts';
 import { startTraffic } from '../kubernetes/traffic.ts';
 import { eventually } from '../harness/poll.ts';
 import { prerequisite } from '../harness/prerequisite.ts';
+import { sigilFunctionWithoutDocker } from '../harness/programs.ts';
 import { followTutorial } from '../harness/tutorial.ts';
 import { readPage } from '../harness/page.ts';
 import {
@@ -148,7 +149,9 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
 
     test('the Kubernetes tutorial prints what its page shows', () =>
       followTutorial('kubernetes', 'Start two applications in the mesh', (commands) =>
-        sh(commands.replaceAll('/tmp/', `${sigil.cluster.folder}/`)),
+        sh(
+          `${sigilFunctionWithoutDocker}\n${commands.replaceAll('/tmp/', `${sigil.cluster.folder}/`)}`,
+        ),
       ));
 
     test('the policies that were suggested in Compose fit the same applications in the cluster', async (t) => {

@@ -1,10 +1,12 @@
 // Installs the chart with its default values on two nodes, and follows a policy through edits and outages.
+// It also runs `sigil` against that cluster.
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { holdUnknownMs } from '../../mesh/xds/outbound-session.ts';
 import { helmPath } from '../../scripts/chart/render.ts';
-import { runCliOrFail } from '../harness/programs.ts';
+import { runCliOrFail, sigilFunctionWithoutDocker } from '../harness/programs.ts';
 import { readPage } from '../harness/page.ts';
 import { eventually, when } from '../harness/poll.ts';
 import { prerequisite } from '../harness/prerequisite.ts';
@@ -17,7 +19,8 @@ const onNode = (node: string) => ({ nodeSelector: { 'kubernetes.io/hostname': no
 
 suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000 }, () => {
   let sigil: Deployment;
-  const sh = (commands: string) => sigil.follow(`PATH='${dirname(helmPath())}':$PATH\n${commands}`);
+  const sh = (commands: string) =>
+    sigil.follow(`PATH='${dirname(helmPath())}':$PATH\n${sigilFunctionWithoutDocker}\n${commands}`);
   const call = (from: string, host = 'orders', path = '') =>
     sh(
       `kubectl -n shop exec deployment/${from} -- timeout 30 wget -qO- http://${host}:8080/${path} || echo failed`,
@@ -76,6 +79,48 @@ suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000
     },
   );
 
+  /** Runs commands with a kubeconfig that also has the contexts `shop` and `nobody`, whose user has no rights. */
+  const withContexts = (commands: string) =>
+    sh(`file=${sigil.cluster.folder}/contexts.kubeconfig
+      if [ ! -e $file ]; then
+        kubectl config view --raw --flatten --minify >$file
+        field() { kubectl config view -o "jsonpath={.contexts[0].context.$1}" --minify; }
+        edit() { kubectl --kubeconfig $file config "$@" >/dev/null; }
+        edit set-context shop --cluster "$(field cluster)" --user "$(field user)" --namespace shop
+        edit set-credentials nobody --token "$(kubectl -n shop create token web)"
+        edit set-context nobody --cluster "$(field cluster)" --user nobody
+      fi
+      export KUBECONFIG=$file\n${commands}`);
+
+  test('sigil takes the namespace from -n, -A or the context, and passes on files, JSON and exit codes', async (t) => {
+    await isEnforced(t);
+    const podsOf = async (words: string) =>
+      (JSON.parse(await withContexts(`sigil ${words}`)) as { pods: unknown[] }).pods.length;
+    assert.equal(await podsOf('status -o json'), 0);
+    assert.equal(await podsOf('-n shop status -ojson'), 3);
+    assert.equal(await podsOf('status -A -o json'), 3);
+    assert.match(await withContexts('sigil --context shop explain web orders'), /shop\/orders/);
+    const file = `${sigil.cluster.folder}/nobody.json`;
+    writeFileSync(file, JSON.stringify(enforcingPolicy('shop/orders', { serviceAccount: 'x' })));
+    assert.match(
+      await withContexts(`sigil policy check -n shop -f ${file} 2>&1 || echo "code $?"`),
+      /^Using sigil\/sigil-server-0 in context [^]*would be denied: [1-9][^]*code 1\n$/,
+    );
+    assert.match(await sh('sigil k8s check || true'), /\d+ missing, \d+ to look at, \d+ fine/);
+  });
+
+  test('sigil names the right that its user lacks', async () => {
+    const attempt = () => withContexts('sigil status --context nobody 2>&1 || true');
+    const lacks = (right: string) =>
+      `Error: the user of context nobody needs the right to ${right} in namespace sigil\n`;
+    assert.equal(await attempt(), lacks('list pods'));
+    await sh(`kubectl -n sigil create role pods --verb list --resource pods
+      kubectl -n sigil create rolebinding pods --role pods --serviceaccount shop:web`);
+    await eventually('the role applies', async () =>
+      when((await attempt()) === lacks('get and create pods/exec')),
+    );
+  });
+
   test('a strict pod that starts during a restart of the server gets no plaintext from a strict caller', async (t) => {
     await isEnforced(t);
     const capture = `${sigil.cluster.folder}/restart.pcap`;
@@ -132,5 +177,18 @@ suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000
     await placeAgents('null');
     await allowOnly('report');
     assert.match(await call('report'), /^orders-/);
+  });
+
+  test('sigil console forwards a link that signs in, and leaves no process in the pod', async () => {
+    assert.match(await sh('sigil console 2>&1 || true'), /console\.enabled=true/);
+    await sh(`helm upgrade sigil manifests/chart -n sigil --reuse-values --set console.enabled=true --force-conflicts
+      kubectl -n sigil rollout status statefulset/sigil-server --timeout=300s`);
+    const page = await sh(`cd ${sigil.cluster.folder}; : >console.out
+      sigil console >console.out & trap 'pkill -P $!' EXIT
+      until link=$(grep -o 'http:.*' console.out); do kill -0 $!; sleep 0.1; done
+      curl -sSfL -b /dev/null "$link"`);
+    assert.match(page, /<title>[^<]*Sigil[^]*\/traffic/);
+    const linked = `kubectl -n sigil exec sigil-server-0 -c console -- sh -c 'grep -la "por[t]=0" /proc/*/cmdline || true'`;
+    await eventually('the second console has ended', async () => when((await sh(linked)) === ''));
   });
 });

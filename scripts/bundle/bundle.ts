@@ -2,7 +2,9 @@
  * Bundles each compiled program with the libraries that it always loads (ADR 0015). `import()`
  * still loads lazily.
  *
- * usage: bundle.ts FOLDER PROGRAM…
+ * usage: bundle.ts FOLDER PROGRAM[+PROGRAM]…
+ *
+ * Programs that are joined by `+` share the bundle of the first.
  */
 import {
   existsSync,
@@ -43,14 +45,28 @@ const stubbedModules = {
 const [folder, ...programs] = process.argv.slice(2);
 if (folder === undefined) throw new Error('usage: see the top of this file');
 const root = realpathSync(folder);
-for (const program of programs) await bundle(join(root, program));
+const groups = programs.map((group) => group.split('+') as [string, ...string[]]);
+for (const group of groups) await bundle(group);
 // Last, because one program may import modules of another.
-for (const program of programs) await bundleEntry(join(root, program));
+for (const group of groups) for (const program of group) await bundleEntry(program, group[0]);
 
-async function bundle(program: string): Promise<void> {
-  const [input, dir] = [join(program, 'program.js'), join(program, 'bundle')];
+function entryNameOf(program: string, host: string): string {
+  return program === host ? 'program' : program;
+}
+
+async function bundle(group: readonly [string, ...string[]]): Promise<void> {
+  const dir = join(root, group[0], 'bundle');
   const { output } = await build({
-    input,
+    input: Object.fromEntries(
+      group.map((program) => [entryNameOf(program, group[0]), join(root, program, 'program.js')]),
+    ),
+    // Removes the optional native addons of the WebSocket library.
+    transform: {
+      define: {
+        'process.env.WS_NO_BUFFER_UTIL': 'true',
+        'process.env.WS_NO_UTF_8_VALIDATE': 'true',
+      },
+    },
     platform: 'node',
     tsconfig: false,
     external: isExternal,
@@ -87,10 +103,11 @@ async function bundle(program: string): Promise<void> {
  * Turns `main.js` into one CommonJS file that runs the bundle, and removes the modules that were
  * bundled. Old Node versions must be able to parse it, so that it can report that they are too old.
  */
-async function bundleEntry(program: string): Promise<void> {
+async function bundleEntry(name: string, host: string): Promise<void> {
+  const program = join(root, name);
   const main = join(program, 'main.js');
   const starter = `import { ${runBundle.name} as run } from '../common/process/bytecode.js';
-    run(__dirname + '/bundle', 'program.cjs');`;
+    run(__dirname + '/../${host}/bundle', '${entryNameOf(name, host)}.cjs');`;
   writeFileSync(join(program, 'program.js'), starter);
   await build({
     input: main,

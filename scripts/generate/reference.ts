@@ -3,7 +3,7 @@ import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { format, resolveConfig } from 'prettier';
 import { errorCodes } from '../../common/errors/codes.ts';
-import { commandsPage } from '../reference/commands.ts';
+import { commandsPage, sigilPage } from '../reference/commands.ts';
 import { configurationPage } from '../reference/configuration.ts';
 import { chartValuesPage, labelsPage, resourcesPage } from '../reference/kubernetes.ts';
 import { code, table } from '../reference/markdown.ts';
@@ -26,6 +26,7 @@ const errors = table(
 );
 
 const generated = {
+  sigil: await sigilPage(),
   'sigil-agent': await commandsPage('agent'),
   'sigil-server': await commandsPage('server'),
   'agent-configuration': configurationPage('agent', read('docs/configuration/agent_full.conf')),

@@ -1,5 +1,6 @@
 import { loadCommands as loadAgentCommands } from '../../agent/cli/commands.ts';
 import { guide as agentGuide } from '../../agent/cli/guide.ts';
+import { loadCommands as loadSigilCommands } from '../../cli/commands.ts';
 import {
   childrenOf,
   findExample,
@@ -24,6 +25,15 @@ ${guide.groups['']}. \`${program} help COMMAND\` prints the same as this page.
 A flag takes one dash or two. A command exits with 0 on success, 1 on failure and 127 if it does not exist. Commands that read the
 configuration also accept the flags of \`run\`. \`-instance NAME\` replaces \`%i\` in the socket path of the variable
 \`SPIRE_${name === 'agent' ? 'AGENT_PUBLIC' : 'SERVER_PRIVATE'}_SOCKET_TEMPLATE\`.
+
+${sectionsBelow(context, []).join('\n\n')}`;
+}
+
+export async function sigilPage(): Promise<string> {
+  const context = { program: 'sigil', ...(await loadSigilCommands()) };
+  return `# sigil
+
+${context.guide.groups['']}. [The sigil command](../sigil-command.md) says how it finds a server. A flag takes one dash or two.
 
 ${sectionsBelow(context, []).join('\n\n')}`;
 }

@@ -12,6 +12,7 @@ const rows: readonly (readonly [glob: string, suites: readonly string[]])[] = [
   ['docs/{mesh,compose}*.md', meshSuites],
   ['{docs/adr/**,docs/{architecture,performance,simulation}.md,[A-Z]*.md,bench/**,.github/**}', []],
   ['{mesh,agent/mesh,server/mesh,server/api/mesh}/**', [...meshSuites, 'local', 'kubernetes']],
+  ['cli/**', ['compose', 'mesh:cluster', 'local']],
   ['integration/mesh/**', meshSuites],
   ['{manifests,scripts/chart,integration/kubernetes}/**', clusterSuites],
   ['{compose/**,observability/**,testcontainers/**,docker-compose.yml}', ['compose', 'local']],

@@ -1,9 +1,8 @@
 import { execFile } from 'node:child_process';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { temporaryFolder } from '../../../testkit/temporary-folder.ts';
-import { projectRoot } from '../../harness/project.ts';
+import { sigilFunction } from '../../harness/programs.ts';
 import { followTutorial } from '../../harness/tutorial.ts';
 import { standIns } from '../harness/compose-project.ts';
 
@@ -11,13 +10,12 @@ test('the Compose tutorial prints what its page shows', { timeout: 600_000 }, as
   const env = {
     ...process.env,
     SIGIL_DOCKER_SOCKET: process.env['DOCKER_HOST']?.replace('unix://', ''),
-    SIGIL_CONSOLE_PORT: '0',
+    SIGIL_ENVOY_IMAGE: standIns()['SIGIL_ENVOY_IMAGE'],
   };
-  const agent = `'${process.execPath}' '${join(projectRoot, 'agent/main.ts')}'`;
-  const preamble = `sigil-agent() { ${agent} "$@" -envoyImage ${standIns()['SIGIL_ENVOY_IMAGE']}; }`;
   const cwd = temporaryFolder();
   const run = async (commands: string) =>
-    (await promisify(execFile)('bash', ['-ec', `${preamble}\n${commands}`], { cwd, env })).stdout;
+    (await promisify(execFile)('bash', ['-ec', `${sigilFunction}\n${commands}`], { cwd, env }))
+      .stdout;
   t.after(() => run('docker compose -p shop down --volumes'));
   await followTutorial('compose', 'Write a project', run);
 });

@@ -71,7 +71,7 @@ from_engine() {
 tree_key() {
   {
     node --version
-    find agent common docs/configuration envoy mesh proto sds server testcontainers package.json package-lock.json tsconfig*.json \
+    find agent cli common docs/configuration envoy mesh proto sds server testcontainers package.json package-lock.json tsconfig*.json \
       scripts/build.sh scripts/bundle Dockerfile -type f ! -name '*.test.ts' -print0 | LC_ALL=C sort -z | xargs -0 sha256sum
   } | sha256sum | cut -c1-16
 }

@@ -40,6 +40,8 @@ test('the installed programs are executable and list their commands', async () =
   for (const [name, word] of [
     ['sigil-server', 'entry'],
     ['sigil-agent', 'healthcheck'],
+    ['sigil', 'explain'],
+    ['kubectl-sigil', 'explain'],
   ] as const) {
     assert.ok((statSync(join(installed.bin, name)).mode & 0o111) !== 0);
     const { stdout, stderr } = await runCli([join(installed.bin, name), '--help']);
@@ -149,6 +151,17 @@ test("sigil/testing loads with only testcontainers added, and its declarations c
     await runCliOrFail([...inProject, '--input-type=module', '-e', script]),
     /startComposeMesh/,
   );
+  const oldNode = join(await installNode(workspace, '20.20.2'), 'node');
+  const { stderr } = await runCli([
+    'env',
+    '-C',
+    project,
+    oldNode,
+    '--input-type=module',
+    '-e',
+    script,
+  ]);
+  assert.match(stderr, /sigil\/testing needs Node 22 or newer, this is 20\./);
 
   const samples = ['local-development', 'compose'].map((page) => {
     const text = readFileSync(join(installed.root, 'docs', `${page}.md`), 'utf8');

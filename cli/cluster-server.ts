@@ -1,0 +1,131 @@
+import { once } from 'node:events';
+import { createServer, type AddressInfo, type Socket } from 'node:net';
+import { PassThrough, Readable } from 'node:stream';
+import type { CliIo } from '../common/cli/command.ts';
+import { hasCode, SpiffeError } from '../common/errors/spiffe-error.ts';
+import type { KubeObject } from '../common/kube/kube-object.ts';
+import { UserCluster, type PodName } from '../common/kube/user-cluster.ts';
+import { findConsoleLink, type Server } from './server.ts';
+
+interface ClusterChoice {
+  readonly context: string;
+  readonly kubeconfig: string;
+  readonly sigilNamespace: string;
+  /** True in the folder of a Compose project, where the user may not expect the cluster. */
+  readonly isBesideCompose: boolean;
+}
+
+const usualNamespace = 'sigil';
+const serverLabel = 'app.kubernetes.io/name=sigil-server';
+
+/** Finds a ready server. Says on stderr which, if the user may expect another. */
+export async function findClusterServer(choice: ClusterChoice, io: CliIo): Promise<Server> {
+  const cluster = new UserCluster(choice.kubeconfig, choice.context, io.env);
+  const named = choice.sigilNamespace || (io.env['SIGIL_NAMESPACE'] ?? '');
+  const server = readyServerOf(await listServers(cluster, named), cluster.context, named);
+  const pod = { name: server.metadata.name, namespace: server.metadata.namespace ?? '' };
+  const isContextOpen =
+    choice.context === '' && (cluster.hasOtherContexts || choice.isBesideCompose);
+  if (isContextOpen || pod.namespace !== (named || usualNamespace))
+    io.stderr.write(`Using ${pod.namespace}/${pod.name} in context ${cluster.context}.\n`);
+  return {
+    namespace: cluster.namespace,
+    run: (words, { input, stdout, stderr }) =>
+      cluster.exec(pod, 'sigil-server', ['sigil-server', ...words], {
+        stdin: input && Readable.from([Buffer.from(input)]),
+        stdout: streamTo(stdout),
+        stderr: streamTo(stderr),
+      }),
+    openConsole(localPort) {
+      const containers = server.spec?.['containers'] as readonly { name: string }[];
+      if (containers.some(({ name }) => name === 'console'))
+        return forwardConsole(cluster, pod, localPort, io);
+      throw new SpiffeError(
+        'FAILED_PRECONDITION',
+        'the console is off; upgrade the chart with --reuse-values --set console.enabled=true',
+      );
+    },
+  };
+}
+
+/** Looks in the usual namespace first, because a user of any other could give a pod the server's label. */
+async function listServers(cluster: UserCluster, named: string): Promise<readonly KubeObject[]> {
+  const pods = await cluster.listPods(named || usualNamespace, serverLabel);
+  if (pods.length > 0 || named !== '') return pods;
+  return cluster.listPods('', serverLabel).catch((error: unknown) => {
+    if (hasCode(error, 'PERMISSION_DENIED')) return [];
+    throw error;
+  });
+}
+
+function readyServerOf(pods: readonly KubeObject[], context: string, named: string): KubeObject {
+  const namespaces = [...new Set(pods.map(({ metadata }) => metadata.namespace))];
+  const ready = pods.find(({ metadata, status }) => {
+    const conditions = (status?.['conditions'] ?? []) as { type: string; status: string }[];
+    return (
+      metadata.deletionTimestamp === undefined &&
+      metadata.labels?.['app.kubernetes.io/component'] !== 'maintenance' &&
+      conditions.some((one) => one.type === 'Ready' && one.status === 'True')
+    );
+  });
+  if (ready !== undefined && namespaces.length === 1) return ready;
+  const reason = [
+    `context ${context} has no Sigil server${named && ` in namespace ${named}`}; install Sigil, or name its namespace with --sigilNamespace`,
+    `no Sigil server in context ${context} is ready; see "kubectl -n ${namespaces[0]} get pods"`,
+  ][namespaces.length];
+  throw new SpiffeError(
+    'NOT_FOUND',
+    reason ??
+      `context ${context} has Sigil servers in the namespaces ${namespaces.join(', ')}; choose one with --sigilNamespace`,
+  );
+}
+
+/**
+ * The chart's console asks for a token, so this starts a second one, which a link signs in to. Kubernetes does not end a
+ * command whose client has left, but it closes the command's input.
+ */
+const consoleScript = `exec 3<&0
+(read -r _ <&3; kill $$) >/dev/null 2>&1 &
+exec sigil-server console -socketPath=/run/sigil/console/api.sock -port=0`;
+
+/** Forwards until this process is ended, or the console exits. */
+async function forwardConsole(cluster: UserCluster, pod: PodName, localPort: number, io: CliIo) {
+  const [started, failed] = [Promise.withResolvers<URL>(), Promise.withResolvers<never>()];
+  const stdin = new PassThrough();
+  let output = '';
+  const ended = cluster
+    .exec(pod, 'console', ['sh', '-c', consoleScript], {
+      stdin,
+      stdout: streamTo((text) => {
+        const link = findConsoleLink((output += text));
+        if (link !== undefined) started.resolve(link);
+      }),
+      stderr: streamTo((text) => io.stderr.write(text)),
+    })
+    .then((code) => {
+      throw new SpiffeError('UNAVAILABLE', `the console in ${pod.name} exited with ${code}`);
+    });
+  const link = await Promise.race([started.promise, ended]);
+  const remotePort = Number(link.port);
+  const sockets = new Set<Socket>();
+  const listener = createServer((socket) => {
+    sockets.add(socket);
+    socket.on('error', () => undefined).on('close', () => sockets.delete(socket));
+    cluster.forward(pod, remotePort, socket).catch(failed.reject);
+  });
+  try {
+    await once(listener.listen(localPort, '127.0.0.1'), 'listening');
+    link.port = String((listener.address() as AddressInfo).port);
+    io.stdout.write(`The console is at ${link.href}\n`);
+    io.stderr.write('Press Ctrl-C to close it.\n');
+    return await Promise.race([ended, failed.promise]);
+  } finally {
+    stdin.end();
+    listener.close();
+    for (const socket of sockets) socket.destroy();
+  }
+}
+
+function streamTo(write: (text: string) => unknown) {
+  return new PassThrough({ encoding: 'utf8' }).on('data', write);
+}

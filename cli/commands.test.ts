@@ -1,0 +1,107 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { test } from 'node:test';
+import { meshCommands } from '../server/cli/mesh/mesh-commands.ts';
+import { runCaptured } from '../testkit/cli-fixture.ts';
+import { freePort } from '../testkit/network/free-port.ts';
+import { temporaryFolder } from '../testkit/temporary-folder.ts';
+import { loadCommands, withFlagsLast } from './commands.ts';
+import { remoteCommand } from './server-commands.ts';
+import type { Server } from './server.ts';
+
+const { commands, guide } = await loadCommands();
+
+/** Runs a line against a server whose `run` is given, in the namespace `current`. */
+function runWith(run: Server['run'], line: string) {
+  const server = { namespace: 'current', run, openConsole: () => assert.fail() };
+  const remote = meshCommands.map((one) => remoteCommand(one, one.path, async () => server, '9.0'));
+  return runCaptured(remote, ['mesh', ...withFlagsLast(line.split(' '))], { stdin: 'piped' });
+}
+
+const echo: Server['run'] = async (words, { input = [], stdout }) => {
+  stdout([...words, Buffer.from(input).toString()].join(' ').trim());
+  return 3;
+};
+
+for (const [line, expected] of Object.entries({
+  status: 'mesh status -namespace=current',
+  '-n shop status -ojson': 'mesh status -output=json -namespace=shop',
+  '-A connections --workloads': 'mesh connections -workloads=true',
+  'explain web billing/api -n shop': 'mesh explain -from=shop/web -to=billing/api',
+  'prove web -to orders --wait 1m30s':
+    'mesh prove -from=current/web -to=current/orders -wait=1m30s',
+  'policy check -f -': 'mesh policy check -f=- -namespace=current piped',
+})) {
+  test(`sigil ${line} runs ${expected}, and exits as that does`, async () => {
+    const { code, out } = await runWith(echo, line);
+    assert.deepEqual([code, new Set(out.split(' '))], [3, new Set(expected.split(' '))]);
+  });
+}
+
+test('sigil refuses a missing name and an invalid value before it reaches a server', async () => {
+  assert.match((await runWith(echo, 'explain web')).err, /^TO is required\nUsage: .* FROM TO\n/);
+  assert.match((await runWith(echo, 'prove a b -wait soon')).err, /^invalid value "soon"/);
+});
+
+test('sigil names both versions when the server lacks a flag', async () => {
+  const old = meshCommands.map((one) => ({ ...one, flags: {} }));
+  const run: Server['run'] = async (words, { stderr }) => {
+    const { code, err } = await runCaptured(old, words);
+    stderr(err);
+    return code;
+  };
+  assert.match((await runWith(run, 'status')).err, /^Error: this is sigil 9.0, .* is 1 and .*\n$/);
+});
+
+test('sigil merges kubeconfig files as kubectl does, and says in one sentence why it reaches no cluster', async () => {
+  const folder = temporaryFolder();
+  const server = `https://127.0.0.1:${await freePort()}`;
+  const paths = ['first', 'second'].map((name) => {
+    const config = {
+      'current-context': name,
+      clusters: [{ name: 'same', cluster: { server: name === 'first' ? server : `${server}/b` } }],
+      users: [{ name: 'same', user: { token: 'secret' } }],
+      contexts: [{ name, context: { cluster: 'same', user: 'same' } }],
+    };
+    writeFileSync(join(folder, name), JSON.stringify(config));
+    return join(folder, name);
+  });
+  const broken = join(folder, 'broken');
+  writeFileSync(broken, 'users: [{ token: secret\n');
+  const env = { KUBECONFIG: [join(folder, 'none'), ...paths].join(delimiter) };
+  const errorOf = async (...flags: string[]) => {
+    const { code, out, err } = await runCaptured(commands, ['k8s', 'check', ...flags], { env });
+    assert.deepEqual([code, out], [1, '']);
+    assert.match(err, /^Error: (?!.*secret).*\n$/);
+    return err;
+  };
+  assert.ok((await errorOf()).includes(`context first is unreachable at ${server}: `));
+  assert.match(await errorOf('--context', 'third'), /no context third; .* first, second/);
+  assert.match(await errorOf('--kubeconfig', join(folder, 'none')), /there is no kubeconfig at/);
+  assert.match(await errorOf('--kubeconfig', broken), /broken is not a valid kubeconfig/);
+});
+
+test('the modules of sigil load without native addons', () => {
+  const paths = ['server-commands', 'cluster-server', 'compose/run-compose'];
+  const script = paths.map((path) => `import '${import.meta.resolve(`./${path}.ts`)}';`).join('');
+  const { status, stderr } = spawnSync(process.execPath, ['--no-addons', '-e', script]);
+  assert.equal(status, 0, String(stderr));
+});
+
+test('every example in the help, and every sigil command in the manual, parses', async () => {
+  const root = join(import.meta.dirname, '..');
+  const inManual = globSync(['README.md', 'docs/**/*.md'], { cwd: root }).flatMap(
+    (page) =>
+      readFileSync(join(root, page), 'utf8').match(/(?<=^ *sigil |`sigil )[a-z][^`\n|>#]*/gm) ?? [],
+  );
+  assert.deepEqual(
+    new Set(Object.keys(guide.examples)),
+    new Set(commands.map(({ path }) => path.join(' '))),
+  );
+  const examples = Object.entries(guide.examples).map((pair) => pair.join(' ').replace(/>.*/, ''));
+  const idle = commands.map((command) => ({ ...command, run: async () => 0 }));
+  for (const line of [...examples, ...inManual].filter((one) => !/^compose(?! generate)/.test(one)))
+    assert.equal((await runCaptured(idle, line.trim().split(/ +/))).code, 0, line);
+});

@@ -1,0 +1,81 @@
+import { composeGenerate } from '../agent/cli/compose-generate.ts';
+import { defineCommand, type CliIo, type Command } from '../common/cli/command.ts';
+import { completionCommands } from '../common/cli/completion.ts';
+import { runCli } from '../common/cli/run-cli.ts';
+import type { Guide } from '../common/cli/usage.ts';
+import { versionAbove } from '../common/cli/version.ts';
+import { guide as serverGuide } from '../server/cli/guide.ts';
+
+const version = versionAbove(import.meta.url);
+
+/** Runs a command line of `sigil`, and resolves with the exit code. */
+export async function runSigil(argv: readonly string[], io: CliIo): Promise<number> {
+  const program = { name: 'sigil', version, io };
+  const [first, ...words] = argv;
+  // The words are Compose's, so they bypass the parser of flags.
+  if (first === 'compose' && words[0] !== 'generate')
+    return runCli({ ...program, commands: [composeCommand(words)], argv: [first] });
+  const { commands, guide } = await loadCommands();
+  const loadGuide = () => Promise.resolve(guide);
+  return runCli({ ...program, commands, loadGuide, argv: withFlagsLast(argv) });
+}
+
+export async function loadCommands(): Promise<{ commands: readonly Command[]; guide: Guide }> {
+  const { serverCommands } = await import('./server-commands.ts');
+  const own = serverCommands(version);
+  const commands = [...own, composeCommand([]), composeGenerate];
+  const guide = {
+    sections: {
+      'Work with the mesh': [...new Set(own.map(({ path }) => path[0]))],
+      'Set up': ['compose', 'completion'],
+    },
+    groups: {
+      ...meshEntries(serverGuide.groups),
+      '': "Works with Sigil's mesh in a Kubernetes cluster or a Docker Compose project",
+      k8s: 'Checks the installation in a cluster',
+      completion: 'Prints scripts for shell completion',
+    },
+    examples: {
+      ...meshEntries(serverGuide.examples),
+      console: '',
+      'k8s check': '--context production',
+      compose: 'up --wait',
+      'compose generate': '-o compose.sigil.yaml',
+      ...Object.fromEntries(['bash', 'zsh', 'fish'].map((shell) => [`completion ${shell}`, ''])),
+    },
+  };
+  commands.push(...completionCommands('sigil', () => commands, guide));
+  return { commands, guide };
+}
+
+/** Accepts two habits of kubectl's users: flags before the command, and `-ojson`. */
+export function withFlagsLast(argv: readonly string[]): string[] {
+  let count = 0;
+  for (let word = argv[0]; word?.startsWith('-'); word = argv[count]) {
+    if (/^--?(h|help|v|version)$/.test(word)) break;
+    count += /=|^-(A|ojson|-all-namespaces)$/.test(word) ? 1 : 2;
+  }
+  return [...argv.slice(count), ...argv.slice(0, count)].map((word) =>
+    word === '-ojson' ? '-o=json' : word,
+  );
+}
+
+function composeCommand(words: readonly string[]): Command {
+  return defineCommand({
+    path: ['compose'],
+    summary: 'Runs "docker compose" with the arguments that follow, and with the project in a mesh',
+    flags: {},
+    run: async (_, io) => (await import('./compose/run-compose.ts')).runCompose(words, version, io),
+  });
+}
+
+/** Rewrites the server's help of the `mesh` commands for this program. */
+function meshEntries(texts: Readonly<Record<string, string>>): Record<string, string> {
+  const entries = Object.entries(texts).filter(([key]) => key.startsWith('mesh '));
+  return Object.fromEntries(
+    entries.map(([key, text]) => [
+      key.slice('mesh '.length),
+      text.replace('-namespace ', '-n ').replaceAll(/-(from|to|spiffeID) /g, ''),
+    ]),
+  );
+}

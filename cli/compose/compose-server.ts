@@ -1,0 +1,130 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { exitCodes, type CliIo } from '../../common/cli/command.ts';
+import { systemClock } from '../../common/clock/clock.ts';
+import { SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { docker, type Environment } from '../../mesh/compose/docker.ts';
+import { namespaceLabel } from '../../mesh/compose/override.ts';
+import { defaultFiles, isFile, isGenerated } from '../../mesh/compose/project-files.ts';
+import { kubernetesName } from '../../mesh/compose/service-workload.ts';
+import { findConsoleLink, type Server } from '../server.ts';
+
+/** Returns the nearest folder, from `folder` upwards, that has a Compose project or the traces of a meshed one. */
+export function findComposeFolder(folder = resolve()): string | undefined {
+  if (wasMeshed(folder) || defaultFiles(folder).some((file) => dirname(file) === folder))
+    return folder;
+  return dirname(folder) === folder ? undefined : findComposeFolder(dirname(folder));
+}
+
+/**
+ * Returns the server of the named project, or of the one in this folder. Returns undefined if the folder has no meshed project.
+ * Throws NOT_FOUND for one that is stopped, so that a command meant for it never reaches a cluster.
+ */
+export async function findComposeServer(named: string, io: CliIo): Promise<Server | undefined> {
+  const { env } = io;
+  const folder = findComposeFolder();
+  if (named === '' && folder === undefined) return undefined;
+  const isExpected = named !== '' || (folder !== undefined && wasMeshed(folder));
+  const all = await containersOf('sigil-server', env).catch((error: unknown) => {
+    if (isExpected) throw error;
+    return [];
+  });
+  const found = all.filter((one) =>
+    named === '' ? isSameFolder(one.folder, folder) : one.project === named,
+  );
+  const server = found.find(({ project }) => project === env['COMPOSE_PROJECT_NAME']) ?? found[0];
+  if (server === undefined) {
+    if (!isExpected) return undefined;
+    throw new SpiffeError(
+      'NOT_FOUND',
+      `the mesh of the Compose project ${named || `in ${folder}`} is not running; start it with "sigil compose up --wait", or choose a cluster with --context`,
+    );
+  }
+  if (found.length > 1 && server.project !== env['COMPOSE_PROJECT_NAME'])
+    throw new SpiffeError(
+      'INVALID_ARGUMENT',
+      `the projects ${found.map(({ project }) => project).join(', ')} run from this folder; choose one with --project`,
+    );
+  if (named === '') io.stderr.write(`Using the Compose project ${server.project}.\n`);
+  for (const warning of staleFileWarnings(server.files.split(',')))
+    io.stderr.write(`Warning: ${warning}.\n`);
+  return {
+    namespace: server.namespace || kubernetesName(server.project),
+    async run(words, { input, stdout, stderr }) {
+      const child = spawn('docker', ['exec', '-i', server.id, 'sigil-server', ...words], { env });
+      child.stdout.setEncoding('utf8').on('data', stdout);
+      child.stderr.setEncoding('utf8').on('data', stderr);
+      child.stdin.on('error', () => undefined).end(input);
+      const [code] = (await once(child, 'close')) as [number | null];
+      return code ?? exitCodes.failed;
+    },
+    async openConsole(localPort) {
+      if (localPort !== 0)
+        throw new SpiffeError('USAGE', 'in Compose, the variable SIGIL_CONSOLE_PORT sets the port');
+      io.stdout.write(`The console is at ${await consoleLink(server.project, env)}\n`);
+      return exitCodes.ok;
+    },
+  };
+}
+
+async function consoleLink(project: string, env: Environment): Promise<string> {
+  for (;;) {
+    const web = (await containersOf('sigil-console', env)).find((one) => one.project === project);
+    if (web === undefined)
+      throw new SpiffeError(
+        'NOT_FOUND',
+        'the console is not running; start it with "sigil compose up --wait sigil-console"',
+      );
+    const output = async (...words: string[]) => (await docker({ words, env })).stdout;
+    const startedAt = await output('inspect', '--format={{.State.StartedAt}}', web.id);
+    const link = findConsoleLink(await output('logs', `--since=${startedAt.trim()}`, web.id));
+    if (link !== undefined) {
+      link.port = /:(\d+)->/.exec(web.ports)?.[1] ?? link.port;
+      return link.href;
+    }
+    // The container has only just started.
+    await systemClock.sleep(250);
+  }
+}
+
+/** Lists the running containers of a service, in all projects. */
+async function containersOf(service: string, env: Environment) {
+  const label = (name: string) => `(.Label "${name}")`;
+  const fields = {
+    id: '.ID',
+    ports: '.Ports',
+    namespace: label(namespaceLabel),
+    project: label('com.docker.compose.project'),
+    folder: label('com.docker.compose.project.working_dir'),
+    files: label('com.docker.compose.project.config_files'),
+  };
+  const members = Object.entries(fields).map(([key, value]) => `"${key}":{{json ${value}}}`);
+  const filter = `--filter=label=com.docker.compose.service=${service}`;
+  const words = ['ps', filter, `--format={ ${members.join()} }`];
+  const { stdout } = await docker({ words, env, timeoutMs: 30_000 });
+  return (stdout.match(/.+/g) ?? []).map(
+    (line) => JSON.parse(line) as Record<keyof typeof fields, string>,
+  );
+}
+
+/** Concerns a project that was started with a file of `compose generate`. */
+function staleFileWarnings(files: readonly string[]): string[] {
+  const generated = files.find(isGenerated);
+  if (generated === undefined) return [];
+  return files
+    .filter((file) => isFile(file) && statSync(file).mtimeMs > statSync(generated).mtimeMs)
+    .map(
+      (file) =>
+        `${basename(file)} is newer than ${basename(generated)}, so a new service or port may be missing from the mesh; generate again, or use "sigil compose"`,
+    );
+}
+
+function wasMeshed(folder: string): boolean {
+  return ['sigil-policies', 'compose.sigil.yaml'].some((name) => existsSync(join(folder, name)));
+}
+
+function isSameFolder(one: string, other = ''): boolean {
+  return existsSync(one) && existsSync(other) && realpathSync(one) === realpathSync(other);
+}

@@ -1,0 +1,30 @@
+import type { CliIo } from '../common/cli/command.ts';
+import { stringFlag, type FlagValues } from '../common/cli/flags.ts';
+import { SpiffeError } from '../common/errors/spiffe-error.ts';
+import { findComposeFolder, findComposeServer } from './compose/compose-server.ts';
+import type { Server } from './server.ts';
+
+export const serverFlags = {
+  context: stringFlag('The context of the kubeconfig; by default its current one'),
+  kubeconfig: stringFlag('The kubeconfig; by default $KUBECONFIG or ~/.kube/config'),
+  sigilNamespace: stringFlag(
+    'The namespace in which Sigil is installed; by default it is searched',
+  ),
+  project: stringFlag('The Compose project; by default the one that runs from this folder'),
+};
+
+type ServerChoice = FlagValues<typeof serverFlags>;
+
+/** Returns the server of the Compose project in this folder, or else that of the cluster. A flag decides instead. */
+export async function findServer(choice: ServerChoice, io: CliIo): Promise<Server> {
+  const wantsCluster = choice.context + choice.kubeconfig + choice.sigilNamespace !== '';
+  if (wantsCluster) return findCluster(choice, io);
+  return (await findComposeServer(choice.project, io)) ?? findCluster(choice, io);
+}
+
+export async function findCluster(choice: ServerChoice, io: CliIo): Promise<Server> {
+  if (choice.project !== '')
+    throw new SpiffeError('USAGE', '-project cannot be used with a command or flag for clusters');
+  const { findClusterServer } = await import('./cluster-server.ts');
+  return findClusterServer({ ...choice, isBesideCompose: findComposeFolder() !== undefined }, io);
+}
