@@ -26,6 +26,7 @@ export const outcomes = [
   'denied',
   'would_deny',
   'unreachable',
+  'http_rejected',
 ] as const;
 
 const maxTotalsPerPod = 256;

@@ -4,7 +4,7 @@ import { hostAndPort } from '../../common/text/host-port.ts';
 import { idOf, podRowOf, rowOf } from '../../testkit/mesh/mesh.ts';
 import { seededRandom } from '../../testkit/random.ts';
 import { addressPrefix, coveringPrefixes } from './address-prefixes.ts';
-import { Directory, maxPrefetched } from './directory.ts';
+import { Directory, maxPools, maxPrefetched } from './directory.ts';
 import { podKey, scopeKey, Table } from './table.ts';
 
 function directoryOf(...rows: Parameters<Table['change']>) {
@@ -52,16 +52,25 @@ test("Directory.planFor prefetches all Services in a small cluster, and only the
   assert.deepEqual(directory.planFor('shop'), {
     prefetched: ['[fd00::1]:80'],
     onDemand: ['10.96.1.'],
+    pooled: [],
   });
   table.change([{ key: scopeKey('shop'), scope: { namespaces: ['shop'] } }]);
-  assert.deepEqual(directory.planFor('shop'), { prefetched: ['[fd00::1]:80'], onDemand: [] });
+  assert.deepEqual(directory.planFor('shop'), {
+    prefetched: ['[fd00::1]:80'],
+    onDemand: [],
+    pooled: [],
+  });
 });
 
 test('Directory.planFor prefetches a Service with very many SPIFFE IDs only for its own namespace', () => {
   const accounts = Array.from({ length: 65 }, (_, at) => `account-${at}`);
   const { directory } = directoryOf([rowOf('10.96.1.1', 80, accounts, 'bank')]);
   assert.deepEqual(directory.planFor('bank').prefetched, ['10.96.1.1:80']);
-  assert.deepEqual(directory.planFor('shop'), { prefetched: [], onDemand: ['10.96.1.1:'] });
+  assert.deepEqual(directory.planFor('shop'), {
+    prefetched: [],
+    onDemand: ['10.96.1.1:'],
+    pooled: [],
+  });
 });
 
 test("Directory.findPeers uses mTLS for a pod address in the caller's scope, except on its plaintext ports", () => {
@@ -86,4 +95,16 @@ test('Directory notifies all sidecars of a pod only when it is the first or last
     [changes, directory.podNetworks],
     [[true, false, true, false, true], ['[fd00:1:2:3:']],
   );
+});
+
+test("Directory.planFor bounds the pools, and prefers those of the sidecar's own namespace", () => {
+  const table = new Table();
+  const pooledAt = (address: string, namespace: string) =>
+    rowOf(address, 80, ['a'], namespace, { is_pooled: true });
+  table.change([
+    ...Array.from({ length: maxPools }, (_, at) => pooledAt(`10.96.0.${at}`, 'other')),
+    pooledAt('10.96.1.1', 'shop'),
+  ]);
+  const { pooled } = new Directory(table, () => undefined).planFor('shop');
+  assert.deepEqual([pooled.length, pooled.includes('10.96.1.1:80')], [maxPools, true]);
 });

@@ -9,6 +9,8 @@ interface ServicePlan {
   readonly prefetched: readonly string[];
   /** The prefixes of all other destinations, which a sidecar fetches at its first call. */
   readonly onDemand: readonly string[];
+  /** `ADDRESS:PORT` of the destinations whose HTTP requests are pooled. */
+  readonly pooled: readonly string[];
 }
 
 /** Each destination that is prefetched costs a sidecar about 45 KiB. */
@@ -17,6 +19,9 @@ export const maxPrefetched = 200;
 const maxPrefetchedOfNamespace = 100;
 /** A Service of another namespace with more SPIFFE IDs is not prefetched, so that it costs only the sidecars that call it. */
 const maxPrefetchedIds = 64;
+
+/** A pool costs as much as a prefetched destination. Those of the sidecar's own namespace come first, and the rest are called without one. */
+export const maxPools = 64;
 
 /** Indexes the mesh destination table for a node's sidecars. A pod change takes constant time, unless a headless Service selects the pod. */
 export class Directory {
@@ -44,6 +49,10 @@ export class Directory {
     return findPeers(this.#table, namespace, address, port);
   }
 
+  alpnOf(address: string, port: number): readonly string[] | undefined {
+    return this.#destinations.get(destinationKey(address, port))?.alpn;
+  }
+
   /** Returns true if a pod with a sidecar has an address in the same /24 or /64. */
   isInPodNetwork(address: string): boolean {
     return this.#networks.has(networkPrefix(address));
@@ -64,13 +73,20 @@ export class Directory {
       ...this.#destinations.values().filter((one) => this.#table.isInScope(namespace, one)),
     ];
     const isOwn = (one: Destination) => one.namespace === namespace;
+    const isAffordable = (one: Destination) =>
+      isOwn(one) || one.spiffe_ids.length <= maxPrefetchedIds;
+    const nameOf = ({ address, port }: Destination) => hostAndPort(address, port);
+    const pooled = all
+      .filter((one) => one.is_pooled === true && isAffordable(one))
+      .sort((a, b) => Number(isOwn(b)) - Number(isOwn(a)));
     const prefetched = new Set(
       all.length <= maxPrefetched
-        ? all.filter((one) => isOwn(one) || one.spiffe_ids.length <= maxPrefetchedIds)
+        ? all.filter(isAffordable)
         : all.filter(isOwn).slice(0, maxPrefetchedOfNamespace),
     );
     return {
-      prefetched: [...prefetched].map(({ address, port }) => hostAndPort(address, port)).sort(),
+      prefetched: [...prefetched].map(nameOf).sort(),
+      pooled: pooled.slice(0, maxPools).map(nameOf).sort(),
       onDemand: coveringPrefixes(
         // The pods of headless Services are in the pod networks.
         all

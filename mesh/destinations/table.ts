@@ -11,6 +11,10 @@ export interface Destination {
   readonly address: string;
   readonly port: number;
   readonly spiffe_ids: readonly string[];
+  /** True if callers send their HTTP requests over a pool of kept connections. */
+  readonly is_pooled?: boolean;
+  /** Further ALPN names that callers offer, for a server that terminates mTLS itself. */
+  readonly alpn?: readonly string[];
 }
 
 /** The namespaces whose destinations the sidecars of one namespace get. */
@@ -194,6 +198,8 @@ function digestOf(row: Row | undefined): bigint {
     pod && [pod.namespace, pod.spiffe_ids, pod.plaintext_ports],
     policies,
     ...(workload ? [workload.labels] : []),
+    ...(destination?.is_pooled === true ? [true] : []),
+    ...(destination?.alpn ?? []),
   ]);
   return BigInt(`0x${hash('sha256', text).slice(0, 32)}`);
 }

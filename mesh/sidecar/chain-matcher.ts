@@ -17,6 +17,10 @@ export function allOf(...predicate: readonly EnvoyMessage[]): EnvoyMessage {
   return { and_matcher: { predicate } };
 }
 
+export function anyOf(...predicate: readonly EnvoyMessage[]): EnvoyMessage {
+  return { or_matcher: { predicate } };
+}
+
 export function useChain(value: string): EnvoyMessage {
   return {
     action: { name: 'chain', typed_config: typedConfig('google.protobuf.StringValue', { value }) },

@@ -1,6 +1,7 @@
 /** Builds the static clusters of a sidecar. In Envoy, a cluster is a place to connect to, with the settings for that. */
 import { socketAddress, type EnvoyMessage } from '../../envoy/messages.ts';
-import { bufferBytes, extension, httpOptions, staticCluster, unlimited } from './parts.ts';
+import { transparentUpstream } from './http-settings.ts';
+import { bufferBytes, extension, staticCluster, unlimited } from './parts.ts';
 import { sidecar } from './sidecar.ts';
 import {
   loopbackKeepalive,
@@ -14,7 +15,12 @@ export const limits = {
   per_connection_buffer_limit_bytes: bufferBytes,
   circuit_breakers: {
     thresholds: [
-      { max_connections: unlimited, max_pending_requests: unlimited, max_requests: unlimited },
+      {
+        max_connections: unlimited,
+        max_pending_requests: unlimited,
+        max_requests: unlimited,
+        max_retries: unlimited,
+      },
     ],
   },
 };
@@ -32,13 +38,7 @@ export function internalCluster(listener: string): EnvoyMessage {
   const rawBytes = extension('transport_sockets.raw_buffer', 'RawBuffer');
   return staticCluster(listener, address, {
     ...limits,
-    ...httpOptions({
-      use_downstream_protocol_config: {
-        http_protocol_options: { enable_trailers: true, allow_custom_methods: true },
-        http2_protocol_options: {},
-      },
-      common_http_protocol_options: { max_headers_count: 1_000 },
-    }),
+    ...transparentUpstream(),
     // A pool keeps the filter state of its first connection. Without this, a caller would get an earlier caller's identity.
     connection_pool_per_downstream_connection: true,
     transport_socket: extension(

@@ -10,7 +10,7 @@ import {
   injectedCallState,
   ownDomainCaller,
 } from './call-state.ts';
-import { allOf, inputMatches, matchInput, useChain } from './chain-matcher.ts';
+import { allOf, anyOf, inputMatches, matchInput, useChain } from './chain-matcher.ts';
 import { httpManager } from './http-filters.ts';
 import { setState, tcpProxy } from './parts.ts';
 import { hasPort, sidecar, type PortRange } from './sidecar.ts';
@@ -60,7 +60,7 @@ export function inboundChains(options: InboundOptions, ownPorts: readonly number
     choose(allOf(isToPort(port), isNotTls), chain);
   }
 
-  // On any other port, mTLS from a sidecar is carried as bytes.
+  // On any other port, mTLS is carried as bytes.
   choose(isMtls, mtlsChain('mesh', options, tcpProxy(sidecar.grants, 'in_mesh', afterHandshake)));
 
   // Everything else is a client without mTLS, also one that speaks the application's own TLS. If no port accepts such
@@ -104,10 +104,17 @@ function plaintextChain(
   return { name, filters: [setState(injectedCallState(caller, options.usesClientAlias)), proxy] };
 }
 
-/** A sidecar offers this ALPN name in its TLS hello. An application's own TLS does not. */
-const isMtls = inputMatches(matchInput('ApplicationProtocolInput'), {
-  contains: `'${sidecar.protocolName}'`,
-});
+/** Set in the filter state of a connection to a port that accepts no plaintext. */
+export const isStrictKey = 'sigil.strict';
+
+/** A sidecar offers an ALPN name that an application's own TLS does not. On a strict port, any TLS client is asked for its X509-SVID. */
+const isMtls = anyOf(
+  inputMatches(matchInput('ApplicationProtocolInput'), { contains: `'${sidecar.protocolName}'` }),
+  allOf(
+    inputMatches(matchInput('TransportProtocolInput'), { exact: 'tls' }),
+    inputMatches(matchInput('FilterStateInput', { key: isStrictKey }), { exact: 'true' }),
+  ),
+);
 
 const isNotTls = inputMatches(matchInput('TransportProtocolInput'), { exact: 'raw_buffer' });
 

@@ -1,7 +1,7 @@
 /** Builds the listener to which the rules redirect the pod's inbound connections. */
 import { socketAddress, type EnvoyMessage } from '../../envoy/messages.ts';
 import { stateKeys } from './call-state.ts';
-import { inboundChains, type InboundOptions } from './inbound-chains.ts';
+import { inboundChains, isStrictKey, type InboundOptions } from './inbound-chains.ts';
 import {
   accessLog,
   bufferBytes,
@@ -72,6 +72,9 @@ function listenerFilters(options: InboundOptions, unmarkedPorts: readonly number
   const skipped = unmarkedPorts.map((port): PortRange => [port, port]);
   filters.push(disabledOn(skipped, originalDestination), disabledOn(skipped, tlsInspector));
   if (unmarkedPorts.length > 0) filters.push(originalDestination);
+  filters.push(
+    disabledOn(options.plaintextPorts, setListenerState([stateValue(isStrictKey, 'true')])),
+  );
 
   // Sidecars of 0.2 do not mark their mTLS. While one runs, the agent serves a second inspector here, and otherwise
   // `originalDestination`, which has no effect the second time. This filter sees the application's port.

@@ -1,4 +1,4 @@
-/** Attaches the scripts of the folder `lua` to the routes of the status listener. Each script says what it does. */
+/** Attaches the scripts of the folder `lua` to a sidecar's routes. Each script says what it does. */
 import { readFileSync } from 'node:fs';
 import { typedConfig, type EnvoyMessage } from '../../envoy/messages.ts';
 import { extension, setHeader } from './parts.ts';
@@ -13,7 +13,7 @@ export interface HttpProbe {
   readonly isScrape?: boolean;
 }
 
-type ScriptName = 'metrics' | 'probe';
+export type ScriptName = 'close' | 'drain' | 'metrics' | 'probe';
 
 /** Returns the filters that hold these scripts. They run only the script that a route names. */
 export function luaFilters(names: readonly ScriptName[]): EnvoyMessage[] {
@@ -23,6 +23,12 @@ export function luaFilters(names: readonly ScriptName[]): EnvoyMessage[] {
     extension('filters.http.buffer', 'Buffer', { max_request_bytes: 4_096 }),
     extension('filters.http.lua', 'Lua', { source_codes: Object.fromEntries(sources) }),
   ];
+}
+
+/** Returns the filter that runs `close.lua` for every response. */
+export function closingFilter(): EnvoyMessage {
+  const source = { inline_string: readScript('close') };
+  return extension('filters.http.lua', 'Lua', { default_source_code: source });
 }
 
 /** Returns the fields that run `metrics.lua` on a route. */
@@ -105,7 +111,8 @@ function probeScript(fields: EnvoyMessage, bodies: readonly Buffer[] = [Buffer.o
   return runScript('probe', { probe });
 }
 
-function runScript(name: ScriptName, context?: EnvoyMessage): EnvoyMessage {
+/** Returns the fields that run a script on a route. */
+export function runScript(name: ScriptName, context?: EnvoyMessage): EnvoyMessage {
   const type = 'envoy.extensions.filters.http.lua.v3.LuaPerRoute';
   const config = typedConfig(type, { name, filter_context: context });
   return { typed_per_filter_config: { 'envoy.filters.http.lua': config } };

@@ -1,5 +1,6 @@
 /** Builds the listener to which the rules redirect the application's calls, and the filters by which the agent steers them. */
 import type { EnvoyMessage } from '../../envoy/messages.ts';
+import { allOf, inputMatches, matchInput, useChain } from './chain-matcher.ts';
 import {
   accessLog,
   bufferBytes,
@@ -8,6 +9,7 @@ import {
   listenOn,
   logIf,
   logIfFlagged,
+  optionalFilter,
   originalDestination,
   servedFilter,
   setState,
@@ -16,6 +18,7 @@ import {
   useCluster,
   whileOpen,
 } from './parts.ts';
+import { isPooled, pooledFilter, poolingManager } from './pooled-http.ts';
 import { sidecar, type MeshMode } from './sidecar.ts';
 import { loopbackKeepalive } from './socket-options.ts';
 
@@ -25,12 +28,19 @@ export function outboundListener(
   fetchTimeout: string,
 ): EnvoyMessage {
   const { outbound: port } = sidecar.ports;
-  const { destinations, podNetworks, expiringPodNetworks } = sidecar.filters;
+  const { destinations, podNetworks, expiringPodNetworks, pooled } = sidecar.filters;
 
   // A call to this listener's own address would loop. A chain without filters closes it.
-  const loopback = [{ address_prefix: '127.0.0.0', prefix_len: 8 }];
-  if (hasIpv6) loopback.push({ address_prefix: '::1', prefix_len: 128 });
-  const loop = { filter_chain_match: { destination_port: port, prefix_ranges: loopback } };
+  const isLoop = allOf(
+    inputMatches(matchInput('DestinationPortInput'), { exact: String(port) }),
+    inputMatches(matchInput('DestinationIPInput'), {
+      safe_regex: { google_re2: {}, regex: '127[.].*|::1' },
+    }),
+  );
+  const matchers = [
+    { predicate: isLoop, on_match: useChain('loop') },
+    { predicate: isPooled(), on_match: useChain('pooled') },
+  ];
 
   // Both filters come from the agent. Until then they choose no cluster, and calls leave in plaintext.
   const served = [mode === 'strict' ? podNetworks : expiringPodNetworks, destinations];
@@ -41,8 +51,12 @@ export function outboundListener(
     ...listenOn(port, hasIpv6, ['127.0.0.1', '::1']),
     per_connection_buffer_limit_bytes: bufferBytes,
     tcp_keepalive: loopbackKeepalive,
-    listener_filters: [originalDestination],
-    filter_chains: [loop],
+    listener_filters: [originalDestination, optionalFilter(pooled, pooledFilter([]))],
+    filter_chain_matcher: { matcher_list: { matchers } },
+    filter_chains: [
+      { name: 'loop' },
+      { name: 'pooled', filters: [poolingManager([logUnreachable()])] },
+    ],
     default_filter_chain: { filters: [...chooseCluster, outboundProxy()] },
   };
 }
@@ -75,23 +89,23 @@ export function destinationsFilter(
 }
 
 function outboundProxy(): EnvoyMessage {
-  const { outbound, unreachable } = sidecar.logs;
   const whileOpenInPlaintext = {
     and_filter: { filters: [whileOpen.filter, logIf(isSentInPlaintext())] },
   };
-  const clusterTag = { custom_tags: [{ tag: 'cluster', value: '%UPSTREAM_CLUSTER%' }] };
   return tcpProxy(sidecar.clusters.passthrough, 'out', {
     // A call outwaits a restart of the agent. Linux waits about as long for a host that does not answer.
     on_demand: { odcds_config: fromAgent('DELTA_GRPC'), timeout: '120s' },
     // A load balancer that proxies TCP loses the marks of mTLS. The called pod then resets the first hello, and expects TLS
     // from then on.
     max_connect_attempts: 3,
-    access_log: [
-      accessLog(outbound, whileOpenInPlaintext),
-      accessLog(unreachable, logIfFlagged('attemptsExhausted'), clusterTag),
-    ],
+    access_log: [accessLog(sidecar.logs.outbound, whileOpenInPlaintext), logUnreachable()],
     ...whileOpen.options,
   });
+}
+
+function logUnreachable(): EnvoyMessage {
+  const clusterTag = { custom_tags: [{ tag: 'cluster', value: '%UPSTREAM_CLUSTER%' }] };
+  return accessLog(sidecar.logs.unreachable, logIfFlagged('attemptsExhausted'), clusterTag);
 }
 
 const podNetworkKey = 'sigil.pod_network';

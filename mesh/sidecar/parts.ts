@@ -185,6 +185,12 @@ export function servedFilter(
   };
 }
 
+/** Returns a served filter for which Envoy does not wait, because an agent of an earlier release does not serve it. */
+export function optionalFilter(name: string, initial: EnvoyMessage): EnvoyMessage {
+  const discovery = servedFilter(name, '1s', initial)['config_discovery'] as EnvoyMessage;
+  return { name, config_discovery: { ...discovery, apply_default_config_without_warming: true } };
+}
+
 /** Returns the format that reads a value of the filter state. */
 export function readState(key: string): string {
   return `%FILTER_STATE(${key}:PLAIN)%`;

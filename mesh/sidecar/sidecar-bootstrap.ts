@@ -11,18 +11,17 @@ import {
   passthroughCluster,
 } from './clusters.ts';
 import { grantsListener } from './grants-listener.ts';
+import { closeIdleConnections } from './http-settings.ts';
 import type { InboundOptions } from './inbound-chains.ts';
 import { inboundListener } from './inbound-listener.ts';
 import { outboundListener } from './outbound-listener.ts';
 import { extension, fromAgent, speaksHttp2, staticCluster, unlimited } from './parts.ts';
 import { sidecar, type MeshMode } from './sidecar.ts';
-import { admin, statusResources, type ProbeRoute } from './status-listeners.ts';
+import { admin, statusResources, type StatusOptions } from './status-listeners.ts';
 
-export interface SidecarOptions extends Omit<InboundOptions, 'fetchTimeout'> {
+export interface SidecarOptions extends Omit<InboundOptions, 'fetchTimeout'>, StatusOptions {
   readonly mode: MeshMode;
   readonly socketPath: string;
-  readonly podAddress: string;
-  readonly probes: readonly ProbeRoute[];
 }
 
 export function sidecarBootstrap(options: SidecarOptions): EnvoyMessage {
@@ -31,10 +30,13 @@ export function sidecarBootstrap(options: SidecarOptions): EnvoyMessage {
   const served = fromAgent('DELTA_GRPC', fetchTimeout);
   return {
     node: { metadata: nodeMetadata(options, fetchTimeout) },
-    admin,
+    admin: admin(options),
     stats_flush_on_admin: true,
     deferred_stat_options: { enable_deferred_creation_stats: true },
-    overload_manager: { resource_monitors: [noConnectionLimit] },
+    overload_manager: {
+      resource_monitors: [noConnectionLimit, closeIdleConnections.monitor],
+      actions: [closeIdleConnections.action],
+    },
     bootstrap_extensions: [internalListeners],
     dynamic_resources: { lds_config: served, cds_config: served },
     static_resources: staticResources(options, fetchTimeout),
@@ -67,7 +69,7 @@ function nodeMetadata(options: SidecarOptions, fetchTimeout: string): EnvoyMessa
 
 function staticResources(options: SidecarOptions, fetchTimeout: string): EnvoyMessage {
   const { mode, hasIpv6, socketPath } = options;
-  const status = statusResources(options.probes, options.podAddress, hasIpv6);
+  const status = statusResources(options);
   const listeners = [
     inboundListener({ ...options, fetchTimeout }),
     outboundListener(mode, hasIpv6, fetchTimeout),

@@ -39,6 +39,8 @@ export const sidecar = {
     inspection: 'inspection',
     httpPolicy: 'http_policy',
     application: 'application',
+    /** Marks the calls whose HTTP requests share a pool of connections. */
+    pooled: 'pooled',
   },
   logs: {
     inbound: 'in',
@@ -48,6 +50,7 @@ export const sidecar = {
     deniedRequest: 'denied_request',
     auditedRequest: 'audited_request',
     openRequest: 'open_request',
+    rejectedRequest: 'rejected_request',
   },
   /** Each HTTP port adds about 10 kB to a pod. */
   maxHttpPorts: 8,

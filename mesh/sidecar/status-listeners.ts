@@ -1,11 +1,14 @@
 /** Builds what a sidecar serves without mTLS. The kubelet and Prometheus have no identity, so they ask the sidecar instead of the application. */
 import { socketAddress, type EnvoyMessage } from '../../envoy/messages.ts';
+import { router } from './http-settings.ts';
 import {
   grpcScriptRoute,
   httpScriptRoute,
   luaFilters,
   metricsScriptRoute,
+  runScript,
   type HttpProbe,
+  type ScriptName,
 } from './lua-routes.ts';
 import {
   celFormat,
@@ -28,25 +31,37 @@ export type ProbeRoute = { readonly port: number; readonly usesTls?: boolean } &
 const adminAddress = { pipe: { path: '@sigil-proxy' } };
 const metricsPath = '/stats/prometheus?usedonly';
 
-/**
- * Envoy's admin interface. Every process of the pod can reach it, so it has only two pages that change nothing: the
- * metrics, and the certificates in use, without their keys.
- */
-export const admin = {
-  address: adminAddress,
-  allow_paths: [{ exact: metricsPath }, { exact: '/config_dump?resource=dynamic_active_secrets' }],
-};
+export interface StatusOptions {
+  readonly probes: readonly ProbeRoute[];
+  readonly podAddress: string;
+  readonly hasIpv6: boolean;
+  /** Whoever knows this can start the drain, after which each HTTP response asks its client to close the connection. */
+  readonly drainSecret?: string | undefined;
+}
 
-/** Returns the listeners and clusters that a sidecar serves without mTLS: `/ready`, its `/metrics`, and each probe. */
-export function statusResources(
-  probes: readonly ProbeRoute[],
-  podAddress: string,
-  hasIpv6: boolean,
-) {
+/** Returns the path on the status port that starts the drain. */
+export function drainPath(secret: string): string {
+  return `/drain/${secret}`;
+}
+
+/**
+ * Returns Envoy's admin interface. Every process of the pod can reach it, so it has only the drain, behind its secret, and two
+ * pages that change nothing: the metrics, and the certificates in use, without their keys.
+ */
+export function admin({ drainSecret }: StatusOptions): EnvoyMessage {
+  const paths = [metricsPath, '/config_dump?resource=dynamic_active_secrets'];
+  if (drainSecret !== undefined) paths.push(adminDrainPath(drainSecret));
+  return { address: adminAddress, allow_paths: paths.map((exact) => ({ exact })) };
+}
+
+/** Returns the listeners and clusters that a sidecar serves without mTLS: `/ready`, its `/metrics`, the drain, and each probe. */
+export function statusResources({ probes, podAddress, hasIpv6, drainSecret }: StatusOptions) {
   const clusters = [staticCluster('admin', adminAddress)];
   const listeners: EnvoyMessage[] = [];
-  const hasHttpProbe = probes.some((probe) => probe.kind === 'http');
-  const filters = luaFilters(hasHttpProbe ? ['metrics', 'probe'] : ['metrics']);
+  const scripts: ScriptName[] = ['metrics'];
+  if (probes.some((probe) => probe.kind === 'http')) scripts.push('probe');
+  if (drainSecret !== undefined) scripts.push('drain');
+  const filters = luaFilters(scripts);
   const routes: EnvoyMessage[] = [
     { match: { path: '/ready' }, direct_response: { status: 200 } },
     {
@@ -55,6 +70,7 @@ export function statusResources(
       ...metricsScriptRoute(),
     },
   ];
+  if (drainSecret !== undefined) routes.push(drainRoute(drainSecret));
   for (const [index, probe] of probes.entries()) {
     // The name is a label of released metrics.
     const cluster = `door_${index}`;
@@ -82,6 +98,18 @@ export function statusResources(
     per_connection_buffer_limit_bytes: 16 * 1024 * 1024,
   });
   return { listeners, clusters };
+}
+
+function drainRoute(secret: string): EnvoyMessage {
+  return {
+    match: { path: drainPath(secret) },
+    route: { cluster: 'admin', prefix_rewrite: adminDrainPath(secret) },
+    ...runScript('drain'),
+  };
+}
+
+function adminDrainPath(secret: string): string {
+  return `/healthcheck/fail?${secret}`;
 }
 
 function clusterFields(probe: ProbeRoute): EnvoyMessage {
@@ -181,14 +209,12 @@ function httpListener(
     stat_prefix: name,
     // A preStop hook may take the whole grace period.
     stream_idle_timeout: '0s',
+    request_headers_timeout: '10s',
     generate_request_id: false,
     // Otherwise an HTTP/2 server would take an HTTPS probe for plaintext.
     scheme_header_transformation: { match_upstream: true },
     route_config: { virtual_hosts: [{ name, domains: ['*'], routes }] },
-    http_filters: [
-      ...filters,
-      extension('filters.http.router', 'Router', { suppress_envoy_headers: true }),
-    ],
+    http_filters: [...filters, router],
   });
   return { name, ...address, filter_chains: [{ filters: [manager] }] };
 }

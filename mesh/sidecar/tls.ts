@@ -16,10 +16,12 @@ export interface TlsIdentity {
  */
 export function serverTls(own: TlsIdentity, isFederated = false): EnvoyMessage {
   const ownDomain = `spiffe://${own.trustDomain}`;
+  const common = isFederated
+    ? commonTls(own, [{ prefix: 'spiffe://' }], secret('ALL', own.fetchTimeout))
+    : commonTls(own, [{ prefix: `${ownDomain}/` }], secret(ownDomain, own.fetchTimeout));
   return extension('transport_sockets.tls', 'DownstreamTlsContext', {
-    common_tls_context: isFederated
-      ? commonTls(own, [{ prefix: 'spiffe://' }], secret('ALL', own.fetchTimeout))
-      : commonTls(own, [{ prefix: `${ownDomain}/` }], secret(ownDomain, own.fetchTimeout)),
+    // For clients that are no sidecars. The application may not speak HTTP/2, so only a client that insists, as gRPC does, gets it.
+    common_tls_context: { ...common, alpn_protocols: ['http/1.1', 'h2'] },
     require_client_certificate: true,
     // A resumed session is not verified again.
     disable_stateless_session_resumption: true,
@@ -30,8 +32,13 @@ export function serverTls(own: TlsIdentity, isFederated = false): EnvoyMessage {
 /**
  * Returns the outbound transport socket, which accepts only those `peerIds` that are in the trust domain of the
  * first. It never uses `ALL`, the SDS name for the bundles of all trust domains: Envoy chooses the bundle by a certificate's first URI, but matches any of its URIs.
+ * `alpn` names further protocols to offer, for a server that terminates mTLS itself.
  */
-export function clientTls(own: TlsIdentity, peerIds: readonly string[]): EnvoyMessage {
+export function clientTls(
+  own: TlsIdentity,
+  peerIds: readonly string[],
+  alpn: readonly string[] = [],
+): EnvoyMessage {
   const ownDomain = `spiffe://${own.trustDomain}`;
   const domain = /^spiffe:\/\/[^/]+/.exec(peerIds[0] ?? '')?.[0] ?? ownDomain;
   const ids = peerIds.filter((id) => id.startsWith(`${domain}/`));
@@ -41,7 +48,7 @@ export function clientTls(own: TlsIdentity, peerIds: readonly string[]): EnvoyMe
   return extension('transport_sockets.tls', 'UpstreamTlsContext', {
     common_tls_context: {
       ...commonTls(own, peers, bundle),
-      alpn_protocols: [sidecar.protocolName],
+      alpn_protocols: [sidecar.protocolName, ...alpn],
     },
     sni: sidecar.protocolName,
     // Sessions are not resumed; see `serverTls`.

@@ -1,5 +1,6 @@
 import { sidecar } from '../sidecar/sidecar.ts';
 import { sidecarBootstrap, type SidecarOptions } from '../sidecar/sidecar-bootstrap.ts';
+import { drainPath } from '../sidecar/status-listeners.ts';
 import { recordVariable, type Container, type SidecarRecord } from './pod-spec.ts';
 
 export const redirectContainerName = 'sigil-redirect';
@@ -79,6 +80,10 @@ export function proxyContainer(
     startupProbe: { ...probe, periodSeconds: 1, failureThreshold: 86_400 },
     // The application's probes pass through it, so a hung sidecar would restart the application for ever.
     livenessProbe: { ...probe, timeoutSeconds: 20, periodSeconds: 30, failureThreshold: 4 },
+    // The kubelet runs this hook when the pod starts to terminate, and stops the sidecar only after the application.
+    lifecycle: record.drainSecret && {
+      preStop: { httpGet: { path: drainPath(record.drainSecret), port: sidecar.ports.status } },
+    },
     securityContext,
     volumeMounts: [{ name: socketVolumeName, mountPath: socketFolder, readOnly: true }],
   };

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { KubeObject, Labels } from '../../common/kube/kube-object.ts';
 import { hasPort, portsText, sidecar, type MeshMode, type PortRange } from '../sidecar/sidecar.ts';
@@ -48,7 +49,7 @@ export interface InjectionSettings {
   /** What sets the redirect rules; `auto` uses the CNI plugin where Pod Security forbids the init container. */
   readonly rules: 'auto' | 'init' | 'cni';
   readonly hasIpv6: boolean;
-  /** True in Compose and on a virtual machine, which have no socket load balancer, and may have no default route for an alias. */
+  /** True in Compose and on a virtual machine, which have no hooks and no socket load balancer, and may have no route to an alias. */
   readonly isOutsideKubernetes?: boolean;
 }
 
@@ -216,6 +217,10 @@ function recordOf(
     mode === 'strict'
       ? intersectRanges(serverFirstPorts(options), permissivePorts)
       : serverFirstPorts(options);
+  const httpPorts = options['sigil/http-ports'].filter(
+    (port) => !hasPort(excludedPorts, port) && !isSidecarPort(port),
+  );
+  const isDrained = httpPorts.length > 0 && settings.isOutsideKubernetes !== true;
   return {
     version: settings.version,
     protocol: 2,
@@ -227,9 +232,10 @@ function recordOf(
     plainPorts: mergeRanges([...excludedPorts, ...uninspected]),
     excludedPorts,
     permissivePorts,
-    httpPorts: options['sigil/http-ports'].filter(
-      (port) => !hasPort(excludedPorts, port) && !isSidecarPort(port),
-    ),
+    httpPorts,
+    ...(isDrained && {
+      drainSecret: findRecord(pod)?.drainSecret ?? randomBytes(16).toString('hex'),
+    }),
     waitsForPolicy: mode === 'strict' || context.isSelectedByPolicy === true,
     ...(options['sigil/federated-callers'] === 'true' && { isFederated: true }),
     bypassPorts: options['sigil/exclude-outbound-ports'],

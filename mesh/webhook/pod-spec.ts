@@ -46,6 +46,8 @@ export type Toleration = Readonly<Partial<Record<'key' | 'operator' | 'value' | 
 
 export const meshLabel = 'sigil/mesh';
 export const scopeAnnotation = 'sigil/mesh-namespaces';
+/** On a Service. */
+export const poolAnnotation = 'sigil/pooled-http-ports';
 export const scopePattern = /^\s*([-a-z\d]+\s*(,\s*[-a-z\d]+\s*)*)?$/;
 export const recordVariable = 'SIGIL_SIDECAR';
 
@@ -70,6 +72,11 @@ const recordSchema = z.object({
   permissivePorts: portRanges.default([]),
   /** Ports whose requests the sidecar reads. */
   httpPorts: z.array(port).max(sidecar.maxHttpPorts).readonly().default([]),
+  /** Present when the pod has HTTP ports, which its sidecar drains when the pod starts to terminate. */
+  drainSecret: z
+    .string()
+    .regex(/^[\da-f]{32}$/)
+    .optional(),
   /** True when the pod accepts no connection before the agent has sent its policies. */
   waitsForPolicy: z.boolean().default(false),
   /** Present when the sidecar also verifies callers of federated trust domains. */

@@ -66,6 +66,7 @@ function outcomeOf(
   if (logName === sidecar.logs.unreachable)
     return entry.custom_tags['cluster'] === sidecar.clusters.mesh ? 'unreachable' : undefined;
   if (logName === sidecar.logs.openRequest) return undefined;
+  if (logName === sidecar.logs.rejectedRequest) return 'http_rejected';
   if (logName === sidecar.logs.deniedRequest) return 'denied';
   if (logName === sidecar.logs.auditedRequest) return 'would_deny';
   if (logName === sidecar.logs.inbound) return peerId === '' ? 'plain' : 'mtls';
@@ -79,6 +80,7 @@ function outcomeOf(
 function detailOf(outcome: Outcome, entry: Entry): string {
   const request = entry.custom_tags['request'];
   if (request !== undefined) return shortenRequest(request);
+  if (outcome === 'http_rejected') return causeIn(entry.custom_tags['reason'] ?? '');
   if (outcome === 'mtls') return 'TLS 1.3';
   if (outcome === 'unreachable') return causeIn(entry.upstream_transport_failure_reason);
   return outcome === 'handshake_failed' ? causeIn(entry.downstream_transport_failure_reason) : '';

@@ -14,13 +14,9 @@ import { destinationsFilter, podNetworksFilter } from '../sidecar/outbound-liste
 import { sidecar } from '../sidecar/sidecar.ts';
 import type { TlsIdentity } from '../sidecar/tls.ts';
 import { maxResources, type DeltaSource } from './delta-stream.ts';
-import {
-  clusterResource,
-  filterResource,
-  typeUrls,
-  versionOf,
-  type Resource,
-} from './resources.ts';
+import { clusterResource } from './destination-cluster.ts';
+import { Pools } from './pools.ts';
+import { filterResource, typeUrls, versionOf, type Resource } from './resources.ts';
 
 interface Target {
   readonly address: string;
@@ -43,6 +39,7 @@ const holdRecheckMs = 250;
 const maxInherited = 1_024;
 
 export class OutboundSession {
+  readonly pools: Pools;
   readonly #namespace: string;
   readonly #directory: Directory;
   readonly #clock: Clock;
@@ -67,6 +64,7 @@ export class OutboundSession {
     this.#clock = clock;
     this.#tableAgeMs = tableAgeMs;
     this.#wake = wake;
+    this.pools = new Pools(() => directory.planFor(namespace).pooled, wake);
     this.#generationStartMs = clock.monotonic();
   }
 
@@ -79,9 +77,11 @@ export class OutboundSession {
     const removedAtMs = new Map<string, number>();
     return {
       typeUrl: typeUrls.cluster,
+      ...this.pools.followClusters(),
       desired: (held) => {
         const nowMs = this.#clock.monotonic();
         const names = new Set(this.#directory.planFor(this.#namespace).prefetched);
+        for (const name of this.pools.clusterNames(held.keys())) names.add(name);
         for (const name of names) removedAtMs.delete(name);
         for (const name of held.keys())
           if (!names.has(name) && !removedAtMs.has(name)) removedAtMs.set(name, nowMs);
@@ -222,8 +222,11 @@ export class OutboundSession {
     own: TlsIdentity,
   ): Map<string, Resource> {
     const clusters = new Map<string, Resource>();
-    for (const [name, target] of targets)
-      if (target) clusters.set(name, clusterResource(name, own, this.#findPeers(target)));
+    for (const [name, target] of targets) {
+      if (!target) continue;
+      const alpn = this.#directory.alpnOf(target.address, target.port);
+      clusters.set(name, clusterResource(name, own, this.#findPeers(target), alpn));
+    }
     return clusters;
   }
 
@@ -234,7 +237,7 @@ export class OutboundSession {
 
 function parseClusterName(name: string): Target | undefined {
   const [, host, port, generation] =
-    /^([\d.]{7,15}|\[[\da-f:.]{2,45}\]):(\d{1,5})(?:\/(\d{1,9}))?$/.exec(name) ?? [];
+    /^([\d.]{7,15}|\[[\da-f:.]{2,45}\]):(\d{1,5})(?:\/(\d{1,9})|\/pool)?$/.exec(name) ?? [];
   if (host === undefined) return undefined;
   return {
     address: bareHost(host),

@@ -3,12 +3,8 @@ import { hash } from 'node:crypto';
 import type { EnvoyMessage } from '../../envoy/messages.ts';
 import { envoy } from '../../proto/gen/envoy-mesh.js';
 import type { Init } from '../../proto/gen/runtime.js';
-import { bufferBytes, unlimited } from '../sidecar/parts.ts';
-import { sidecar } from '../sidecar/sidecar.ts';
-import { hopLimitOptions, networkKeepalive, priorityOption } from '../sidecar/socket-options.ts';
-import { clientTls, type TlsIdentity } from '../sidecar/tls.ts';
 
-const { Cluster, Listener, StringValue, TypedExtensionConfig, TypedStruct } = envoy.extract;
+const { Listener, StringValue, TypedExtensionConfig, TypedStruct } = envoy.extract;
 
 export const typeUrls = {
   cluster: 'type.googleapis.com/envoy.config.cluster.v3.Cluster',
@@ -41,65 +37,11 @@ export function listenerResource(version: string, build: () => EnvoyMessage): Re
   return { version, encode: () => Listener.encode(pack(build())).finish() };
 }
 
-/** Returns the cluster of one address and port. Without `peerIds` its connections are plaintext. */
-export function clusterResource(
-  name: string,
-  own: TlsIdentity,
-  peerIds: readonly string[] | undefined,
-): Resource {
-  if (peerIds === undefined) {
-    const plaintext = { ...destinationCluster, name, alt_stat_name: sidecar.clusters.passthrough };
-    return { version: 'plaintext', encode: () => Cluster.encode(plaintext).finish() };
-  }
-  const encode = () =>
-    Cluster.encode({
-      ...destinationCluster,
-      name,
-      alt_stat_name: sidecar.clusters.mesh,
-      transport_socket: pack(clientTls(own, peerIds)),
-      upstream_bind_config: name.startsWith('[') ? markedAsMtls.ipv6 : markedAsMtls.ipv4,
-    }).finish();
-  const version = peerVersions.get(peerIds) ?? versionOf(peerIds);
-  peerVersions.set(peerIds, version);
-  return { version, encode };
-}
-
-const peerVersions = new WeakMap<readonly string[], string>();
-/** Values of Envoy's enums `Cluster.DiscoveryType` and `Cluster.LbPolicy`. */
-const [ORIGINAL_DST, CLUSTER_PROVIDED] = [4, 6];
-const destinationCluster = {
-  type: ORIGINAL_DST,
-  lb_policy: CLUSTER_PROVIDED,
-  connect_timeout: { seconds: 30 },
-  // It has one host, so there is nothing to clean up.
-  cleanup_interval: { seconds: 3600 },
-  per_connection_buffer_limit_bytes: { value: bufferBytes },
-  circuit_breakers: {
-    thresholds: [
-      { max_connections: { value: unlimited }, max_pending_requests: { value: unlimited } },
-    ],
-  },
-  upstream_bind_config: { socket_options: [priorityOption] },
-  upstream_connection_options: {
-    tcp_keepalive: Object.fromEntries(
-      Object.entries(networkKeepalive).map(([key, value]) => [key, { value }]),
-    ),
-  },
-};
-const bindWith = (address: string, hopLimit: Init<envoy.extract.SocketOption>) => ({
-  source_address: { address, port_value: 0 },
-  socket_options: [hopLimit, priorityOption],
-});
-const markedAsMtls = {
-  ipv4: bindWith('0.0.0.0', hopLimitOptions.ipv4),
-  ipv6: bindWith('::', hopLimitOptions.ipv6),
-};
-
 /**
  * Turns a message from the JSON form of the bootstrap into the form that our encoders take. So the same builders serve the
  * bootstrap and xDS. The chains of a listener share their filters, which are converted only once.
  */
-function pack(message: EnvoyMessage): EnvoyMessage {
+export function pack(message: EnvoyMessage): EnvoyMessage {
   const known = packed.get(message);
   if (known !== undefined) return known;
   const fields = Object.entries(message).map(([key, value]) => [key, packField(key, value)]);
@@ -125,7 +67,7 @@ function packField(key: string, value: unknown): unknown {
 }
 
 /** Envoy takes any extension's configuration as JSON in a TypedStruct, so we need no definition of those messages. */
-function anyOf({ '@type': type, ...fields }: EnvoyMessage): Init<envoy.extract.Any> {
+export function anyOf({ '@type': type, ...fields }: EnvoyMessage): Init<envoy.extract.Any> {
   const typeUrl = String(type);
   if (typeUrl.endsWith('.StringValue'))
     return { type_url: typeUrl, value: StringValue.encode(fields).finish() };

@@ -124,6 +124,8 @@ function routeFilter(first: DeltaRequest, pod: SidecarPod, deps: SidecarDeps): R
   switch (kind) {
     case destinations:
       return { kind, source: ({ outbound }) => outbound.destinationsFilter() };
+    case sidecar.filters.pooled:
+      return { kind, source: ({ outbound }) => outbound.pools.filter() };
     case podNetworks:
     case expiringPodNetworks:
       return { kind, source: ({ outbound }) => outbound.podNetworksFilter(kind) };

@@ -125,8 +125,16 @@ export namespace envoy {
       transport_socket: envoy.extract.TransportSocket | null;
       alt_stat_name: string;
       upstream_connection_options: envoy.extract.UpstreamConnectionOptions | null;
+      typed_extension_protocol_options: envoy.extract.ProtocolOptionsEntry[];
       static encode(message: Init<Cluster>, writer?: Writer): Writer;
       static decode(bytes: Uint8Array, length?: number): Cluster;
+    }
+    class ProtocolOptionsEntry {
+      constructor(properties?: Init<ProtocolOptionsEntry>);
+      key: string;
+      value: envoy.extract.Any | null;
+      static encode(message: Init<ProtocolOptionsEntry>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): ProtocolOptionsEntry;
     }
     class CircuitBreakers {
       constructor(properties?: Init<CircuitBreakers>);
@@ -138,6 +146,8 @@ export namespace envoy {
       constructor(properties?: Init<Thresholds>);
       max_connections: envoy.extract.UInt32Value | null;
       max_pending_requests: envoy.extract.UInt32Value | null;
+      max_requests: envoy.extract.UInt32Value | null;
+      max_retries: envoy.extract.UInt32Value | null;
       static encode(message: Init<Thresholds>, writer?: Writer): Writer;
       static decode(bytes: Uint8Array, length?: number): Thresholds;
     }

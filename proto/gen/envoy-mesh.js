@@ -1271,6 +1271,7 @@ export const envoy = $root.envoy = (() => {
         extract.Cluster = (function() {
 
             const Cluster = function (properties) {
+                this.typed_extension_protocol_options = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -1288,6 +1289,7 @@ export const envoy = $root.envoy = (() => {
             Cluster.prototype.transport_socket = null;
             Cluster.prototype.alt_stat_name = "";
             Cluster.prototype.upstream_connection_options = null;
+            Cluster.prototype.typed_extension_protocol_options = $util.emptyArray;
 
             Cluster.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -1318,6 +1320,9 @@ export const envoy = $root.envoy = (() => {
                     writer.uint32(226).string(message.alt_stat_name);
                 if (message.upstream_connection_options != null && $Object.hasOwnProperty.call(message, "upstream_connection_options"))
                     $root.envoy.extract.UpstreamConnectionOptions.encode(message.upstream_connection_options, writer.uint32(242).fork(), _depth + 1).ldelim();
+                if (message.typed_extension_protocol_options != null && message.typed_extension_protocol_options.length)
+                    for (let i = 0; i < message.typed_extension_protocol_options.length; ++i)
+                        $root.envoy.extract.ProtocolOptionsEntry.encode(message.typed_extension_protocol_options[i], writer.uint32(290).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1429,6 +1434,14 @@ export const envoy = $root.envoy = (() => {
                             message.upstream_connection_options = $root.envoy.extract.UpstreamConnectionOptions.decode(reader, reader.size(), $undefined, _depth + 1, message.upstream_connection_options);
                             continue;
                         }
+                    case 36: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.typed_extension_protocol_options && message.typed_extension_protocol_options.length))
+                                message.typed_extension_protocol_options = [];
+                            message.typed_extension_protocol_options.push($root.envoy.extract.ProtocolOptionsEntry.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -1447,6 +1460,97 @@ export const envoy = $root.envoy = (() => {
             };
 
             return Cluster;
+        })();
+
+        extract.ProtocolOptionsEntry = (function() {
+
+            const ProtocolOptionsEntry = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ProtocolOptionsEntry.prototype.key = "";
+            ProtocolOptionsEntry.prototype.value = null;
+
+            ProtocolOptionsEntry.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key") && message.key !== "")
+                    writer.uint32(10).string(message.key);
+                if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
+                    $root.envoy.extract.Any.encode(message.value, writer.uint32(18).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            ProtocolOptionsEntry.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.envoy.extract.ProtocolOptionsEntry();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.key = value;
+                            else
+                                delete message.key;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.value = $root.envoy.extract.Any.decode(reader, reader.size(), $undefined, _depth + 1, message.value);
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ProtocolOptionsEntry;
         })();
 
         extract.CircuitBreakers = (function() {
@@ -1543,6 +1647,8 @@ export const envoy = $root.envoy = (() => {
 
             Thresholds.prototype.max_connections = null;
             Thresholds.prototype.max_pending_requests = null;
+            Thresholds.prototype.max_requests = null;
+            Thresholds.prototype.max_retries = null;
 
             Thresholds.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -1555,6 +1661,10 @@ export const envoy = $root.envoy = (() => {
                     $root.envoy.extract.UInt32Value.encode(message.max_connections, writer.uint32(18).fork(), _depth + 1).ldelim();
                 if (message.max_pending_requests != null && $Object.hasOwnProperty.call(message, "max_pending_requests"))
                     $root.envoy.extract.UInt32Value.encode(message.max_pending_requests, writer.uint32(26).fork(), _depth + 1).ldelim();
+                if (message.max_requests != null && $Object.hasOwnProperty.call(message, "max_requests"))
+                    $root.envoy.extract.UInt32Value.encode(message.max_requests, writer.uint32(34).fork(), _depth + 1).ldelim();
+                if (message.max_retries != null && $Object.hasOwnProperty.call(message, "max_retries"))
+                    $root.envoy.extract.UInt32Value.encode(message.max_retries, writer.uint32(42).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1598,6 +1708,18 @@ export const envoy = $root.envoy = (() => {
                             if (wireType !== 2)
                                 break;
                             message.max_pending_requests = $root.envoy.extract.UInt32Value.decode(reader, reader.size(), $undefined, _depth + 1, message.max_pending_requests);
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.max_requests = $root.envoy.extract.UInt32Value.decode(reader, reader.size(), $undefined, _depth + 1, message.max_requests);
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            message.max_retries = $root.envoy.extract.UInt32Value.decode(reader, reader.size(), $undefined, _depth + 1, message.max_retries);
                             continue;
                         }
                     }

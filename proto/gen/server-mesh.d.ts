@@ -154,6 +154,14 @@ export namespace sigil {
         address: string;
         port: number;
         spiffe_ids: string[];
+        /**
+         * True if callers send their HTTP requests over a pool of kept connections.
+         */
+        is_pooled: boolean;
+        /**
+         * Further ALPN names that callers offer, for a server that terminates mTLS itself.
+         */
+        alpn: string[];
         static encode(message: Init<Destination>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): Destination;
       }
@@ -340,7 +348,8 @@ export namespace sigil {
         to: sigil.server.v1.ConnectionEnd | null;
         port: number;
         /**
-         * Seen by the called sidecar: mtls, plain, refused (plain, by a strict pod), denied (by a policy), would_deny (a request, by a policy in mode Audit), handshake_failed, port_closed.
+         * Seen by the called sidecar: mtls, plain, refused (plain, by a strict pod), denied (by a policy), would_deny (a request, by a policy in mode Audit), handshake_failed, port_closed,
+         * http_rejected (a request or response that Envoy cannot pass on).
          * Seen by the calling sidecar: sent_plain, unreachable (no mTLS connection came about).
          */
         outcome: string;

@@ -1096,6 +1096,7 @@ export const sigil = $root.sigil = (() => {
 
                 const Destination = function (properties) {
                     this.spiffe_ids = [];
+                    this.alpn = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -1106,6 +1107,8 @@ export const sigil = $root.sigil = (() => {
                 Destination.prototype.address = "";
                 Destination.prototype.port = 0;
                 Destination.prototype.spiffe_ids = $util.emptyArray;
+                Destination.prototype.is_pooled = false;
+                Destination.prototype.alpn = $util.emptyArray;
 
                 Destination.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -1123,6 +1126,11 @@ export const sigil = $root.sigil = (() => {
                     if (message.spiffe_ids != null && message.spiffe_ids.length)
                         for (let i = 0; i < message.spiffe_ids.length; ++i)
                             writer.uint32(34).string(message.spiffe_ids[i]);
+                    if (message.is_pooled != null && $Object.hasOwnProperty.call(message, "is_pooled") && message.is_pooled !== false)
+                        writer.uint32(40).bool(message.is_pooled);
+                    if (message.alpn != null && message.alpn.length)
+                        for (let i = 0; i < message.alpn.length; ++i)
+                            writer.uint32(50).string(message.alpn[i]);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -1189,6 +1197,23 @@ export const sigil = $root.sigil = (() => {
                                 if (!(message.spiffe_ids && message.spiffe_ids.length))
                                     message.spiffe_ids = [];
                                 message.spiffe_ids.push(reader.stringVerify());
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.is_pooled = value;
+                                else
+                                    delete message.is_pooled;
+                                continue;
+                            }
+                        case 6: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.alpn && message.alpn.length))
+                                    message.alpn = [];
+                                message.alpn.push(reader.stringVerify());
                                 continue;
                             }
                         }

@@ -93,6 +93,7 @@ const meshServices = z.record(
     spiffe_ids: texts.min(1),
     addresses: texts.optional(),
     ports: z.array(port).optional(),
+    alpn: texts.optional(),
   }),
 );
 

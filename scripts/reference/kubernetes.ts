@@ -1,4 +1,5 @@
 import { isMap, isNode, isScalar, parse, parseDocument, stringify, type Pair } from 'yaml';
+import { poolAnnotation } from '../../mesh/webhook/pod-spec.ts';
 import { annotationsSchema } from '../../mesh/webhook/pod-options.ts';
 import { code, fieldsOf, prose, table, typeOf, type JsonSchema } from './markdown.ts';
 
@@ -118,5 +119,10 @@ ${table(
 Set them on a pod, or on its namespace as a default. They apply to new pods. The webhook refuses a pod with a wrong or unknown one. Ports are
 written as \`9090,8000-8010\`.
 
-${table(['annotation', 'effect'], annotations)}`;
+${table(['annotation', 'effect'], annotations)}
+
+## Annotation of a Service
+
+\`${poolAnnotation}\` names ports of the Service, by number or name and separated by commas. Callers send their HTTP requests to those
+over a [pool of kept connections](../mesh-http.md#pool-the-requests-of-clients-without-keep-alive). It applies at once.`;
 }

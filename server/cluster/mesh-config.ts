@@ -16,6 +16,14 @@ export const meshBlockSchema = z.strictObject({
         spiffe_ids: z.array(z.string()).min(1),
         addresses: z.array(z.union([z.ipv4(), z.ipv6()], 'must be an IP address')).default([]),
         ports: z.array(z.int().min(1).max(65_535)).max(128).default([]),
+        alpn: z
+          .array(
+            z
+              .string()
+              .regex(/^[-\w./]{1,64}$/, 'must be a protocol name, such as "h2" or "http/1.1"'),
+          )
+          .max(8)
+          .default([]),
       }),
     )
     .default({}),
@@ -39,6 +47,8 @@ interface NamedService {
   readonly addresses: readonly string[];
   /** If not empty, the ports of `addresses`, in place of the Service's. The Service then need not exist. */
   readonly ports: readonly number[];
+  /** The ALPN names that a server which terminates mTLS itself insists on. */
+  readonly alpn?: readonly string[];
 }
 
 /** Throws for a SPIFFE ID that no workload can have, and for a service with IDs of two trust domains. */
@@ -49,7 +59,7 @@ export function resolveMesh(
   const services = Object.entries(block.service).map(([key, service]) => {
     const refusal = (rule: string) =>
       new SpiffeError('INVALID_ARGUMENT', `service "${key}": ${rule}`);
-    const { addresses, ports } = service;
+    const { addresses, ports, alpn } = service;
     const ids = service.spiffe_ids.map(parseSpiffeId);
     const [domain = trustDomain, other] = new Set(ids.map(trustDomainOf));
     if (other !== undefined)
@@ -57,7 +67,7 @@ export function resolveMesh(
     if (ports.length > 0 && addresses.length === 0) throw refusal('ports needs addresses');
     for (const id of ids) checkWorkload(domain, id);
     const isForeign = domain !== trustDomain;
-    return [key, { ids, isForeign, addresses: addresses.map(canonical), ports }] as const;
+    return [key, { ids, isForeign, addresses: addresses.map(canonical), ports, alpn }] as const;
   });
   return {
     manifests: block.manifests,

@@ -352,3 +352,28 @@ for (const seed of [1, 2, 3]) {
     assert.equal((await startServer()).builder.table.version, mesh.builder.table.version);
   });
 }
+
+test('the table marks the ports that a Service pools, by number or name, and never those of a headless one', async (t) => {
+  const { after, mesh } = await meshWorld(t);
+  const ports = [80, 81, 82].map((port) => ({ name: `p${port}`, port, targetPort: 8080 }));
+  const pooling = (address: string, annotation: string) => {
+    const service = meshService('shop/orders', address, { ports });
+    const annotations = { 'sigil/pooled-http-ports': annotation };
+    return { ...service, metadata: { ...service.metadata, annotations } };
+  };
+  const { table } = mesh.builder;
+  const pooled = () => [...table.keys()].filter((key) => table.get(key)?.destination?.is_pooled);
+  await after(pooling('10.96.0.5', '80, p82'), meshPod('shop/orders-1', { address: '10.0.0.2' }));
+  assert.deepEqual(pooled(), ['10.96.0.5_80', '10.96.0.5_82']);
+  await after(pooling('10.96.0.5', ''));
+  assert.deepEqual(pooled(), []);
+  await after(pooling('None', '80,8080'));
+  assert.deepEqual(pooled(), []);
+});
+
+test('the table has the ALPN names that the configuration gives a Service', async (t) => {
+  const service = { 'shop/orders': { spiffe_ids: [idOf('own')], alpn: ['h2'] } };
+  const { after, mesh } = await meshWorld(t, { service });
+  await after(orders);
+  assert.deepEqual(mesh.builder.table.get('10.96.0.5_80')?.destination?.alpn, ['h2']);
+});

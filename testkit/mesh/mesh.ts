@@ -1,5 +1,10 @@
 import type { Labels } from '../../common/kube/kube-object.ts';
-import { destinationKey, podKey, type Row } from '../../mesh/destinations/table.ts';
+import {
+  destinationKey,
+  podKey,
+  type Destination,
+  type Row,
+} from '../../mesh/destinations/table.ts';
 import type { PodObject } from '../../mesh/webhook/pod-spec.ts';
 import { inject, type InjectionSettings } from '../../mesh/webhook/inject.ts';
 
@@ -57,11 +62,12 @@ export function rowOf(
   port: number,
   accounts: readonly string[],
   namespace = 'shop',
+  more: Partial<Destination> = {},
 ): Row {
   const ids = accounts.map((account) => idOf(account, namespace));
   return {
     key: destinationKey(address, port),
-    destination: { namespace, address, port, spiffe_ids: ids },
+    destination: { namespace, address, port, spiffe_ids: ids, ...more },
   };
 }
 

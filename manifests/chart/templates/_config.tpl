@@ -43,6 +43,9 @@ DATABASE: /var/lib/sigil/datastore.sqlite3
           {{- with $service.ports }}
           ports = {{ toRawJson . }}
           {{- end }}
+          {{- with $service.alpn }}
+          alpn = {{ toRawJson . }}
+          {{- end }}
         }
         {{- end }}
       }

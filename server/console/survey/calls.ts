@@ -94,6 +94,11 @@ const outcomes: Readonly<Record<string, Verdict>> = {
     'Handshake failed',
     'The TLS handshake with the called sidecar failed.',
   ),
+  http_rejected: verdict(
+    'bad',
+    'HTTP rejected',
+    'The called sidecar could not pass on a request or its response.',
+  ),
   port_closed: verdict(
     'bad',
     'Port closed',

@@ -9,6 +9,7 @@ import {
   findMode,
   findRecord,
   findRestrictiveLevel,
+  poolAnnotation,
   scopeAnnotation,
   scopePattern,
   tcpPortsOf,
@@ -77,6 +78,11 @@ export interface Service {
   readonly ports: readonly { readonly port: number; readonly target: number | string }[];
   /** Target ports that are not TCP, such as `UDP 8125`. Named ones are among the pod's `otherPorts`. */
   readonly otherPorts: readonly string[];
+  /** Those of `ports` whose name or `appProtocol` says that they speak HTTP. */
+  readonly httpPorts: readonly number[];
+  /** Those of `ports` that its annotation `sigil/pooled-http-ports` names, and the items of that annotation that name none. */
+  readonly pooledPorts: readonly number[];
+  readonly unknownPooledPorts: readonly string[];
   readonly nodePorts: readonly number[];
   /** External IPs, and the addresses or host names of its load balancer. Anybody can claim these, so only reports use them. */
   readonly externalAddresses: readonly string[];
@@ -209,6 +215,8 @@ interface ServiceSpec {
   readonly clusterIPs?: readonly string[];
   readonly externalIPs?: readonly string[];
   readonly ports?: readonly {
+    readonly name?: string;
+    readonly appProtocol?: string;
     readonly port: number;
     readonly nodePort?: number;
     readonly targetPort?: number | string;
@@ -232,9 +240,10 @@ export function readService(key: string, { metadata, spec, status }: KubeObject)
     ports = [],
   }: ServiceSpec = spec ?? {};
   const { loadBalancer: { ingress = [] } = {} }: ServiceStatus = status ?? {};
-  const tcpPorts = ports
-    .filter(({ protocol = 'TCP' }) => protocol === 'TCP')
-    .map(({ port, targetPort = port }) => ({ port, target: targetPort }));
+  const declared = ports.filter(({ protocol = 'TCP' }) => protocol === 'TCP');
+  const tcpPorts = declared.map(({ port, targetPort = port }) => ({ port, target: targetPort }));
+  const pooled = new Set(metadata.annotations?.[poolAnnotation]?.match(/[^\s,]+/g));
+  const namesOf = ({ port, name = '' }: (typeof ports)[number]) => [String(port), name];
   const { 'prometheus.io/scrape': scrape, 'prometheus.io/port': scrapePort = '' } =
     metadata.annotations ?? {};
   const scraped = /^\d+$/.test(scrapePort)
@@ -253,6 +262,17 @@ export function readService(key: string, { metadata, spec, status }: KubeObject)
         protocol === 'TCP' || typeof targetPort === 'string' ? [] : `${protocol} ${targetPort}`,
       )
       .slice(0, maxListed),
+    httpPorts: declared
+      .filter(({ name = '', appProtocol = name }) =>
+        /^(http2?|grpc|kubernetes.io\/h2c)(-|$)/i.test(appProtocol),
+      )
+      .map(({ port }) => port),
+    pooledPorts: declared
+      .filter((one) => namesOf(one).some((name) => pooled.has(name)))
+      .map(({ port }) => port),
+    unknownPooledPorts: [...pooled.difference(new Set(declared.flatMap(namesOf)))]
+      .slice(0, 8)
+      .map(nameSegment),
     nodePorts: ports.flatMap(({ protocol = 'TCP', nodePort }) =>
       protocol === 'TCP' ? (nodePort ?? []) : [],
     ),

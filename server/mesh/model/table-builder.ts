@@ -6,6 +6,7 @@ import {
   scopeKey,
   Table,
   workloadKey,
+  type Destination,
   type Row,
 } from '../../../mesh/destinations/table.ts';
 import type { ResolvedPolicy } from '../../../mesh/policy/decision.ts';
@@ -180,10 +181,8 @@ export class TableBuilder {
         served.set(port, nameOf(owner));
         this.#release(key);
         const [namespace = ''] = atPort.map(({ service }) => service.namespace).sort();
-        yield {
-          key,
-          destination: { namespace, address, port, spiffe_ids: [...new Set(ids)].sort() },
-        };
+        const destination = { namespace, address, port, spiffe_ids: [...new Set(ids)].sort() };
+        yield { key, destination: { ...destination, ...this.#protocolOf(atPort) } };
       } else if (served.has(port)) {
         const hasNewOwner = owner !== undefined && nameOf(owner) !== served.get(port);
         const isIdle = !hasNewOwner && atPort.every(({ decision }) => decision.kind === 'idle');
@@ -195,6 +194,20 @@ export class TableBuilder {
     }
     if (served.size === 0) this.#served.delete(address);
     else this.#served.set(address, served);
+  }
+
+  /** Returns the fields of a destination that say what its callers speak. A pod's own address is never pooled. */
+  #protocolOf(routes: readonly Route[]): Pick<Destination, 'is_pooled' | 'alpn'> {
+    const isPooled = routes.every(
+      ({ service, port, owner }) => owner?.kind !== 'pod' && service.pooledPorts.includes(port),
+    );
+    const alpn = routes.flatMap(
+      ({ service }) => this.#settings.services.get(service.key)?.alpn ?? [],
+    );
+    return {
+      ...(isPooled && { is_pooled: true }),
+      ...(alpn.length > 0 && { alpn: [...new Set(alpn)].sort() }),
+    };
   }
 
   /** Returns false once the hold is over, or if the destination's namespace has too much held. */

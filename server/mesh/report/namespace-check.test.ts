@@ -142,3 +142,27 @@ test('mesh check, mesh status and a warning event name a pod that conflicts with
     await clock.advance(10_000);
     assert.match(JSON.stringify(cluster.posted), /"Warning","reason":"MeshNotInjected".*1337/);
   }));
+
+test('mesh check recommends pooling for an HTTP port with many short connections, and names a wrong annotation', (t) =>
+  withReportingShop(t, async ({ run, after, report, clock }) => {
+    const serviceWith = (name: string, pooled: string) => {
+      const ports = [{ name, port: 80, targetPort: 'http' }];
+      const service = meshService('shop/orders', '10.96.0.5', { ports });
+      const annotations = { 'sigil/pooled-http-ports': pooled };
+      return { ...service, metadata: { ...service.metadata, annotations } };
+    };
+    const notes = async () => (await run(check)).out.match(/^Note: Service .*\n.*/gm)?.join() ?? '';
+    const creationTimestamp = new Date(clock.now() - 2_000_000).toISOString();
+    await after({ ...opened, metadata: { ...opened.metadata, creationTimestamp } });
+    await after(serviceWith('http', ''));
+    await report(webToOrders({ count: 1_500 }));
+    assert.equal(await notes(), '');
+    await report(webToOrders({ count: 3_000 }));
+    assert.match(await notes(), /many short connections.*\n.*sigil\/pooled-http-ports=80,/);
+    for (const quiet of [serviceWith('redis', ''), serviceWith('http', 'http')]) {
+      await after(quiet);
+      assert.equal(await notes(), '');
+    }
+    await after(serviceWith('redis', '8080'));
+    assert.match(await notes(), /has no TCP port 8080/);
+  }));

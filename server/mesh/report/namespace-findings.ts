@@ -5,6 +5,7 @@ import { overBudgetCause } from '../model/route-budget.ts';
 import { namespaceGaps } from '../observations/coverage.ts';
 import { observedWorkloads } from '../policy/observed-workloads.ts';
 import { findNamespaceExemption, unprotectedPorts } from './pod-mesh-status.ts';
+import { poolingFindings } from './pooling-findings.ts';
 
 /** `mesh.proto` explains the fields. */
 export interface NamespaceFinding {
@@ -32,6 +33,7 @@ export function namespaceFindings(mesh: ClusterMesh, namespace: string): Namespa
     ...pods.flatMap((pod) => podFindings(mesh, pod)),
     ...services.flatMap((service) => serviceFindings(mesh, service)),
     ...trafficFindings(mesh, namespace),
+    ...poolingFindings(mesh, namespace),
   ];
   return [...new Map(findings.map((one) => [one.subject + one.message, one])).values()];
 }

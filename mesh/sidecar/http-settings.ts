@@ -1,0 +1,82 @@
+/** The settings with which a sidecar passes HTTP on as unchanged as Envoy can. docs/mesh-http.md lists what still differs. */
+import type { EnvoyMessage } from '../../envoy/messages.ts';
+import { extension, httpOptions } from './parts.ts';
+
+/** Returns a connection manager without Envoy's default headers and timeouts. `protocolOptions` extend its `common_http_protocol_options`. */
+export function transparentManager(
+  fields: EnvoyMessage,
+  protocolOptions: EnvoyMessage = {},
+): EnvoyMessage {
+  return extension('filters.network.http_connection_manager', 'HttpConnectionManager', {
+    stream_idle_timeout: '0s',
+    // Any caller can send headers before a policy sees its request, so their size and time are bounded.
+    max_request_headers_kb: 128,
+    request_headers_timeout: '10s',
+    delayed_close_timeout: '1s',
+    generate_request_id: false,
+    server_header_transformation: 'PASS_THROUGH',
+    proxy_100_continue: true,
+    upgrade_configs: [{ upgrade_type: 'websocket' }],
+    http_protocol_options: {
+      ...http1,
+      accept_http_10: true,
+      default_host_for_http_10: 'localhost',
+      // Apache HttpClient offers this upgrade with each request.
+      ignore_http_11_upgrade: [{ prefix: 'TLS/' }],
+    },
+    common_http_protocol_options: {
+      // 30 days stand for never, because `closeIdleConnections` can only shorten a timeout that is set.
+      idle_timeout: '2592000s',
+      max_headers_count: maxHeaders,
+      ...protocolOptions,
+    },
+    ...fields,
+  });
+}
+
+/** Returns the fields of a cluster that speaks the client's version of HTTP. */
+export function transparentUpstream(protocolOptions: EnvoyMessage = {}): EnvoyMessage {
+  return httpOptions({
+    use_downstream_protocol_config: { http_protocol_options: http1, http2_protocol_options: {} },
+    common_http_protocol_options: {
+      max_headers_count: maxHeaders,
+      max_response_headers_kb: 1_024,
+      ...protocolOptions,
+    },
+  });
+}
+
+/** Repeats only a request that the application cannot have seen, such as one that met its GOAWAY. */
+export const retryUnseen = { retry_on: 'connect-failure,refused-stream,reset-before-request' };
+
+export const router = extension('filters.http.router', 'Router', { suppress_envoy_headers: true });
+
+const heap = extension('resource_monitors.fixed_heap', 'FixedHeapConfig', {
+  max_heap_size_bytes: 128 * 2 ** 20,
+});
+
+/** Closes idle HTTP connections while Envoy's heap is large. A caller that no policy allows could otherwise keep any number open. */
+export const closeIdleConnections = {
+  monitor: heap,
+  action: {
+    name: 'envoy.overload_actions.reduce_timeouts',
+    triggers: [{ name: heap['name'], threshold: { value: 1 } }],
+    typed_config: {
+      '@type': 'type.googleapis.com/envoy.config.overload.v3.ScaleTimersOverloadActionConfig',
+      timer_scale_factors: [{ timer: 'HTTP_DOWNSTREAM_CONNECTION_IDLE', min_timeout: '10s' }],
+    },
+  },
+};
+
+const maxHeaders = 1_000;
+const http1 = {
+  enable_trailers: true,
+  allow_custom_methods: true,
+  header_key_format: {
+    stateful_formatter: extension(
+      'http.header_formatters.preserve_case',
+      'PreserveCaseFormatterConfig',
+      { forward_reason_phrase: true },
+    ),
+  },
+};
