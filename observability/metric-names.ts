@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 export const queryFiles = [
   'alerts/sigil.yml',
   'grafana/dashboards/sigil-agent.json',
+  'grafana/dashboards/sigil-mesh.json',
   'grafana/dashboards/sigil-server.json',
 ] as const;
 

@@ -78,7 +78,7 @@ const dashboard = z.strictObject({
       }),
       fieldConfig: z.strictObject({
         defaults: z.strictObject({
-          unit: z.enum(['s', 'ms', 'ops', 'short']),
+          unit: z.enum(['s', 'ms', 'ops', 'short', 'percentunit']),
           min: z.number().optional(),
         }),
         overrides: z.array(z.unknown()),
