@@ -59,10 +59,12 @@ async function pairOf(
   options?: Parameters<Lab['inject']>[3],
   account = 'bench',
   mode = 'strict',
+  isPooled = false,
 ) {
   const [client, server] = [await lab.addPod(), await lab.addPod('application')];
   if (options === undefined) return { name, client, server, sidecars: [] };
-  if (account !== 'plaintext') lab.table.change([rowOf(server.service, 8080, [account])]);
+  if (account !== 'plaintext')
+    lab.table.change([rowOf(server.service, 8080, [account], 'shop', { is_pooled: isPooled })]);
   const sidecars = [
     await lab.inject(client, account, mode, options),
     await lab.inject(server, account, mode, options),
@@ -142,6 +144,7 @@ async function calls(): Promise<void> {
       labels: { policy: '' },
       annotations: { 'sigil/http-ports': '8080' },
     }),
+    await pairOf('pooled', {}, 'bench', 'strict', true),
     await pairOf('two workers', { annotations: { 'sigil/proxy-workers': '2' } }),
   ];
   const loads = {

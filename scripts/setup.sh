@@ -32,7 +32,7 @@ peer spiffe-helper 'spiffe-helper (Go)' 'bash scripts/setup-spiffe-helper.sh'
 peer pebble 'Pebble, an ACME server (Go)' 'bash scripts/setup-pebble.sh'
 peer chromium 'Chromium and fonts (apt)' 'bash scripts/setup-chromium.sh'
 peer attestor-tools 'ssh-keygen, swtpm, tpm2-tools, dbus-daemon, iproute2, zsh and fish (apt)' 'bash scripts/setup-attestor-tools.sh'
-peer mesh-tools 'nftables, iproute2, jq, busybox, curl and systemd (apt)' 'bash scripts/mesh-lab.sh true'
+peer mesh-tools 'nftables, iproute2, jq, busybox, curl, HAProxy and systemd (apt)' 'bash scripts/mesh-lab.sh true'
 peer postgres 'PostgreSQL (apt)' 'bash scripts/setup-postgres.sh'
 peer mariadb 'MariaDB (apt)' 'bash scripts/setup-mariadb.sh'
 peer pgbouncer 'PgBouncer (apt)' 'bash scripts/setup-pgbouncer.sh'
@@ -56,6 +56,7 @@ peers_of() {
     compose) echo docker images envoy ;;
     spire) echo spire vault goclients test-plugin spiffe-helper pebble attestor-tools postgres mariadb envoy ;;
     mesh) echo mesh-tools envoy ;;
+    mesh:clients) echo mesh-tools envoy clients ;;
     mesh:cluster) echo docker images kubeadm envoy helm mesh-tools apps ;;
     console) echo docker kubeadm envoy helm chromium ;;
     kubernetes) echo docker images kubeadm kubernetes envoy helm spire cert-manager ;;

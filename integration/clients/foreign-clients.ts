@@ -25,11 +25,7 @@ export const foreignClients: readonly ForeignClient[] = [
   },
   {
     name: 'grpc-netty',
-    command: () => {
-      const folder = buildClient('java');
-      const classes = `${join(folder, 'classes')}:${join(folder, 'lib')}/*`;
-      return ['java', '-XX:TieredStopAtLevel=1', '-cp', classes, 'Client'];
-    },
+    command: () => javaCommand('Client'),
     // The library rejects these, because they are not valid URI authorities.
     unsupportedAuthorities: ['', '/run/api.sock'],
   },
@@ -48,6 +44,13 @@ export const foreignClients: readonly ForeignClient[] = [
     unsupportedAuthorities: [''],
   },
 ];
+
+/** Returns the command that runs a class of the folder `java`. */
+export function javaCommand(name: string): string[] {
+  const folder = buildClient('java');
+  const classes = `${join(folder, 'classes')}:${join(folder, 'lib')}/*`;
+  return ['java', '-XX:TieredStopAtLevel=1', '-cp', classes, name];
+}
 
 /** Builds the programs of a language, once per user, and returns their folder. */
 export function buildClient(

@@ -2,15 +2,19 @@
 // scenario must give the same result in all three namespaces. Then the reports are compared with a
 // packet capture, and policies are generated from the traffic. Two servers share a PostgreSQL.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { stripTypeScriptTypes } from 'node:module';
 import { dirname } from 'node:path';
 import { after, afterEach, before, suite, test } from 'node:test';
 import { helmPath } from '../../scripts/chart/render.ts';
-import { eventually } from '../harness/poll.ts';
+import { eventually, PermanentFailure, when } from '../harness/poll.ts';
 import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
 import { Deployment } from '../kubernetes/deployment.ts';
 import { lenientProbe, object } from './objects.ts';
+import { failuresIn, trafficProgram, type Counts } from './traffic.ts';
 
 const namespaces = ['outside', 'permissive', 'strict'];
+const dashboardFile = 'observability/grafana/dashboards/sigil-mesh.json';
 const psql = 'PGPASSWORD=pw psql -U app -d postgres -qAt';
 
 /**
@@ -400,6 +404,73 @@ suite(
         const ready = `kubectl -n ${at} get pod judged -o 'jsonpath={.status.containerStatuses[?(@.ready==true)].name}'`;
         await converges(`${at}: the others pass`, () => sh(ready), 'nginx prometheus');
       }
+    });
+
+    test('a rolling update of nginx and etcd on HTTP ports fails no request, with and without a pool, and the dashboard shows it', async () => {
+      const program = stripTypeScriptTypes(readFileSync(trafficProgram, 'utf8'));
+      const callers = ['rolling', 'rolling-pooled'];
+      const containers = callers.map((name) => ({
+        name,
+        image: 'localhost/sigil-agent:test',
+        imagePullPolicy: 'Never',
+        workingDir: '/opt/sigil',
+        command: ['node', '--input-type=module', '-e', program],
+        args: ['call', name, '/etcdserverpb.Maintenance/Status'],
+      }));
+      const kubectl = 'kubectl -n permissive';
+      await sh(`${kubectl} apply -f integration/mesh/rolling.yaml
+        ${kubectl} rollout status deployment/rolling --timeout=300s`);
+      await converges(
+        'both Services answer over mTLS',
+        () =>
+          runScript(
+            'permissive',
+            'for to in rolling rolling-pooled; do curl -sS $to:8080/caller; done',
+          ),
+        /^(spiffe:\S+){2}$/,
+      );
+      const spec = { containers, serviceAccountName: 'client', terminationGracePeriodSeconds: 1 };
+      await sigil.cluster.apply(object('Pod', 'permissive/load', spec));
+      const countsOf = async (name: string) =>
+        JSON.parse(await sh(`${kubectl} logs load -c ${name} --tail 1`)) as Counts;
+      const untilEachClientHasMet = async (servers: number) => {
+        for (const name of callers)
+          await eventually(
+            `each client of ${name} has met ${servers} pods`,
+            async () => {
+              const counts = await countsOf(name);
+              if (failuresIn(counts).length > 0) throw new PermanentFailure(JSON.stringify(counts));
+              return when(Object.values(counts).every((one) => Object.keys(one).length >= servers));
+            },
+            { everyMs: 1_000 },
+          );
+      };
+      await untilEachClientHasMet(1);
+      for (const servers of [2, 3]) {
+        await sh(`old=$(${kubectl} get pod -l app=rolling -o name)
+          ${kubectl} rollout restart deployment/rolling
+          ${kubectl} wait --for=delete $old --timeout=300s`);
+        await untilEachClientHasMet(servers);
+      }
+
+      const { panels } = JSON.parse(readFileSync(dashboardFile, 'utf8')) as {
+        panels: { targets: { expr: string }[] }[];
+      };
+      for (const [at, { targets }] of panels.entries()) {
+        const query = targets[0]!.expr.replaceAll(/\$(namespace|pod)/g, '.*');
+        await converges(
+          `Prometheus answers ${query}`,
+          () =>
+            runScript(
+              'permissive',
+              `curl -sSG $edge:9090/api/v1/query --data-urlencode 'query=${query}'`,
+            ),
+          // The first panel is the success rate.
+          new RegExp(`sa/client"},"value":\\[[\\d.]+,"${at === 0 ? '1"' : '\\d'}`),
+        );
+      }
+      await untilEachClientHasMet(3);
+      await sh(`${kubectl} delete pod/load deployment/rolling --wait=false`);
     });
 
     test('the API server refuses a malformed policy', async () => {

@@ -150,6 +150,13 @@ spec:
               scrape_interval: 3s
               kubernetes_sd_configs: [{ role: pod, namespaces: { names: [NAMESPACE] } }]
               relabel_configs: [{ action: keep, source_labels: [__meta_kubernetes_pod_container_port_name], regex: metrics }]
+            - job_name: sidecars
+              scrape_interval: 3s
+              kubernetes_sd_configs: [{ role: pod, namespaces: { names: [NAMESPACE] }, selectors: [{ role: pod, label: app=rolling }] }]
+              relabel_configs:
+                - { action: keep, source_labels: [__meta_kubernetes_pod_container_port_name], regex: sigil-status }
+                - { source_labels: [__meta_kubernetes_namespace], target_label: namespace }
+                - { source_labels: [__meta_kubernetes_pod_name], target_label: pod }
           END
           exec prometheus
 ---

@@ -214,6 +214,7 @@ test('paths are normalised before they are matched, and ambiguous ones are refus
       '/public\\..\\admin',
       '/admin?/public',
       '/public;a',
+      '/public/a%2fb',
     ],
     400: [
       '/public%2f..%2fadmin',

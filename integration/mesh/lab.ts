@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import protobuf from 'protobufjs/minimal.js';
 import { systemClock as clock, type Clock } from '../../common/clock/clock.ts';
 import type { Labels } from '../../common/kube/kube-object.ts';
+import type { Bundle } from '../../common/spiffe/bundle.ts';
 import { certificatesToPem, encodePem } from '../../common/x509/pem.ts';
 import type { ConnectionTotal } from '../../mesh/connections/connection-total.ts';
 import { Table } from '../../mesh/destinations/table.ts';
@@ -21,7 +22,7 @@ import { RecordedLog, sdsFixture } from '../../testkit/envoy/envoy-service.ts';
 import { FakeIdentitySource } from '../../testkit/envoy/envoy-source.ts';
 import { anIdentity, aView } from '../../testkit/envoy/envoy-views.ts';
 import { idOf, injected } from '../../testkit/mesh/mesh.ts';
-import { createTestCa, type Fault } from '../../testkit/pki/test-ca.ts';
+import { createTestCa, type Fault, type TestCa } from '../../testkit/pki/test-ca.ts';
 import { eventually, PermanentFailure, when } from '../harness/poll.ts';
 import { previousPrograms } from '../spire/previous-release.ts';
 import { attachPod, setUpNode, type LabPod } from './lab-network.ts';
@@ -80,9 +81,11 @@ export interface LabSidecar {
   started(): Promise<void>;
   /** Returns the sum of the series of a metric whose labels match. */
   metric(name: string, labels?: string): Promise<number>;
+  /** Does what the kubelet does for the sidecar when its pod starts to terminate. */
+  runPreStopHook(): Promise<void>;
   setLabels(labels: Labels): void;
   /** Replaces the sidecar's X509-SVID and bundle with those of this CA. */
-  useCa(ca: Awaited<ReturnType<typeof createTestCa>>): Promise<void>;
+  useCa(ca: TestCa, federated?: readonly Bundle[]): Promise<void>;
   stop(): void;
 }
 
@@ -100,8 +103,8 @@ export class Lab {
   sessions: Sessions | undefined;
   readonly seen: ConnectionTotal[] = [];
   readonly log = new RecordedLog();
+  readonly ca = createTestCa({ trustDomain: 'example.test' });
   readonly #folder = mkdtempSync(join(tmpdir(), 'sigil-mesh-'));
-  readonly #ca = createTestCa({ trustDomain: 'example.test' });
   readonly #callers = new Map<number, SidecarPod & { source: FakeIdentitySource }>();
   readonly #children: ChildProcess[] = [];
   /** The warnings of deprecated fields that a current sidecar printed. */
@@ -218,14 +221,7 @@ export class Lab {
       assert.equal(output.status, 0, output.stderr);
       assert.match(output.stderr, options.kernelLacks ? /^sigil-redirect: the kernel .*\n$/ : /^$/);
     }
-    const id = idOf(account, namespace);
-    const source = new FakeIdentitySource();
-    const useCa: LabSidecar['useCa'] = async (ca) => {
-      source.publish(
-        aView({ identities: [{ ...anIdentity(id), svid: await ca.issue(id) }], bundle: ca.bundle }),
-      );
-    };
-    await useCa(await this.#ca);
+    const { source, useCa } = await this.#identityOf(idOf(account, namespace));
     const args = proxy.map((one) =>
       edit(
         one
@@ -270,6 +266,11 @@ export class Lab {
         );
         return series.reduce((sum, [, value]) => sum + Number(value), 0);
       },
+      async runPreStopHook() {
+        type Hooks = { preStop: { httpGet: { port: number; path: string } } };
+        const { port, path } = (containers?.at(-1)?.['lifecycle'] as Hooks).preStop.httpGet;
+        assert.ok((await get(`${port}${path}`)).ok);
+      },
       setLabels(next) {
         labels = next;
         for (const watcher of watchers) watcher();
@@ -278,9 +279,19 @@ export class Lab {
     };
   }
 
+  /** Starts an Envoy that is no sidecar, and that gets the account's identity from the agent. */
+  async startOwnEnvoy(pod: LabPod, account: string, bootstrap: (socket: string) => string) {
+    const { source } = await this.#identityOf(idOf(account));
+    const config = ['--config-yaml', bootstrap(join(this.#folder, 'agent.sock'))];
+    const envoy = pod.spawn(join(this.#folder, 'envoy'), '--disable-hot-restart', ...config);
+    envoy.stderr.resume();
+    const caller = { key: `shop/${account}`, labels: () => ({}), watch: () => () => undefined };
+    this.#callers.set(Number(envoy.pid), { ...caller, source });
+  }
+
   /** Returns a certificate and key of the lab's CA, for a TLS client. */
   async credentialsOf(spiffeId: string, fault?: Fault): Promise<{ cert: string; key: string }> {
-    const svid = await (await this.#ca).issue(spiffeId, fault && { fault });
+    const svid = await (await this.ca).issue(spiffeId, fault && { fault });
     const key = encodePem('PRIVATE KEY', svid.privateKeyDer.reveal());
     return { cert: certificatesToPem(svid.chainDer), key };
   }
@@ -302,6 +313,16 @@ export class Lab {
     await this.stopAgent();
     rmSync(this.#folder, { recursive: true });
     assert.deepEqual([...this.#deprecations], []);
+  }
+
+  async #identityOf(id: string) {
+    const source = new FakeIdentitySource();
+    const useCa: LabSidecar['useCa'] = async (ca, federated = []) => {
+      const identities = [{ ...anIdentity(id), svid: await ca.issue(id) }];
+      source.publish(aView({ identities, bundle: ca.bundle, federated }));
+    };
+    await useCa(await this.ca);
+    return { source, useCa };
   }
 
   #spawn(program: string, ...args: readonly string[]) {

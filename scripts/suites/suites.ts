@@ -42,7 +42,7 @@ export function filesBySuite(): Map<string, readonly string[]> {
     const name = /^test:(?!fuzz)(.+)/.exec(script)?.[1];
     if (name === undefined) continue;
     const isAssignedHere = command.includes(`--suite ${name}`);
-    const text = command.replace(/scripts\/test-\w+\.sh/, read);
+    const text = command.replace(/scripts\/test-[-\w]+\.sh/, read);
     const named = globsOf(text).flatMap((glob) => findTestFiles(glob));
     suites.set(name, isAssignedHere ? filesOfSuite(name) : named);
   }

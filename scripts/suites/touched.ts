@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { matchesGlob } from 'node:path';
 import { filesBySuite, root } from './suites.ts';
 
-const meshSuites = ['mesh', 'mesh:cluster', 'compose', 'console', 'simulation'];
+const meshSuites = ['mesh', 'mesh:clients', 'mesh:cluster', 'compose', 'console', 'simulation'];
 const clusterSuites = ['kubernetes', 'mesh:cluster', 'console'];
 
 /** The first row that matches a path names its suites, apart from `check` and `unit`. A path without a row selects all. */
