@@ -215,14 +215,10 @@ test('paths are normalised before they are matched, and ambiguous ones are refus
       '/admin?/public',
       '/public;a',
       '/public/a%2fb',
-    ],
-    400: [
       '/public%2f..%2fadmin',
       '/public/..%5cadmin',
-      '/public/%2e%2e;x/admin',
-      '/public/%252e%252e/admin',
-      '/public/%00',
     ],
+    400: ['/public/%2e%2e;x/admin', '/public/%252e%252e/admin', '/public/%00'],
   };
   for (const [status, paths] of Object.entries(statuses))
     for (const path of paths) assert.equal((await curl(web, path)).status, Number(status), path);

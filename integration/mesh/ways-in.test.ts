@@ -115,9 +115,13 @@ test('the sidecar has only the ports and routes that this file covers', () => {
     new Set([15006, 15021, 15022, 15038]),
   );
   assert.deepEqual(
-    [...bootstrap.matchAll(/"match":\{"path":"(.*?)"/g)].map(([, path]) => path).sort(),
+    [...bootstrap.matchAll(/"match":\{"path":"(.*?)"/g)]
+      .map(([, path]) => path?.replace(/[\da-f]{32}/, 'SECRET'))
+      .sort(),
     [
       '/application/metrics',
+      // It leads to the sidecar alone; see http-lifecycle.test.ts.
+      '/drain/SECRET',
       '/grpc.health.v1.Health/Check',
       '/metrics',
       '/probe/app/livenessProbe',

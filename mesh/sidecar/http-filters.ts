@@ -1,10 +1,10 @@
 /** Builds the filter that reads the requests on a port of `sigil/http-ports`. It authorizes each, and tells the application who called. */
 import type { EnvoyMessage } from '../../envoy/messages.ts';
 import { stateKeys } from './call-state.ts';
-import { httpAccessLogs, isDenied } from './http-reports.ts';
+import { httpAccessLogs } from './http-reports.ts';
 import { retryUnseen, router, transparentManager } from './http-settings.ts';
 import { closingFilter } from './lua-routes.ts';
-import { extension, readState, servedFilter, setHeader } from './parts.ts';
+import { extension, logIf, readState, servedFilter, setHeader } from './parts.ts';
 import { requestPolicy } from './request-policy.ts';
 import { sidecar } from './sidecar.ts';
 
@@ -97,7 +97,7 @@ function disguisedDots(): string {
 function explainDenial(): EnvoyMessage {
   const text = `sigil: no policy lets ${caller} make this request on port %DOWNSTREAM_LOCAL_PORT%\n`;
   return {
-    filter: isDenied,
+    filter: logIf("response.code_details.startsWith('rbac_access_denied')"),
     body_format_override: { text_format_source: { inline_string: text } },
   };
 }

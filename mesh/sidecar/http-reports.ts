@@ -16,7 +16,7 @@ export function httpAccessLogs(): EnvoyMessage[] {
   });
   const whileOpen = when('DownstreamTunnelSuccessfullyEstablished', 'DownstreamPeriodic');
   return [
-    accessLog(deniedRequest, atEndIf(isDenied), request),
+    accessLog(deniedRequest, atEndIf(rbacResult('enforced_engine_result')), request),
     accessLog(auditedRequest, atEndIf(rbacResult('shadow_engine_result')), request),
     accessLog(rejectedRequest, atEndIf(isError, logIf(isRejectedByEnvoy())), reason),
     // The agent closes the connections of a websocket or long request that a changed policy denies.
@@ -25,9 +25,7 @@ export function httpAccessLogs(): EnvoyMessage[] {
   ];
 }
 
-/** Selects the requests that the enforcing policies deny. */
-export const isDenied = rbacResult('enforced_engine_result');
-
+/** Selects the requests that the enforcing policies deny, or those in mode Audit. */
 function rbacResult(key: string): EnvoyMessage {
   const value = { string_match: { exact: 'denied' } };
   return {
