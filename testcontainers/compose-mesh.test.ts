@@ -22,14 +22,25 @@ spec:
     - from: [{ plaintext: true }]
 `;
 
-test('startComposeMesh enforces its policy from the first call, and publishes ports', async () => {
+function start(policies: string) {
   process.env['TESTCONTAINERS_RYUK_DISABLED'] = 'true';
-  await using mesh = await startComposeMesh({
+  return startComposeMesh({
     files: [join(import.meta.dirname, '../integration/compose/projects/orders/compose.yaml')],
     policies,
     images: envoy === undefined ? {} : { envoy },
     dockerSocketPath: process.env['DOCKER_HOST']?.replace('unix://', '') ?? '/var/run/docker.sock',
   });
+}
+
+const withTypo = policies.replace('plaintext: true', 'serviceAcount: web');
+const typoError = /policies\.yaml:\d+: spec\.rules\[0\]\.from\[0\].*serviceAcount/;
+
+test('startComposeMesh rejects a policy with a typo, and names the file and the key', async () => {
+  await assert.rejects(start(withTypo), typoError);
+});
+
+test('startComposeMesh enforces its policy from the first call, publishes ports, and changes policies', async () => {
+  await using mesh = await start(policies);
   const answer = await fetch(`http://${mesh.address('orders', 8080)}`);
   assert.equal(await answer.text(), '3 orders');
 
@@ -43,4 +54,12 @@ test('startComposeMesh enforces its policy from the first call, and publishes po
     mesh.server('mesh', 'prove', '-from', 'shop/web', '-to', 'shop/orders', '-wait', '5s'),
     /denied/,
   );
+
+  const fromWeb = async () => (await mesh.container('web').exec(['node', '-e', call])).stdout;
+  await mesh.setPolicies(policies.replace('plaintext: true', 'serviceAccount: web'));
+  assert.equal(await fromWeb(), 'open\n');
+  await assert.rejects(mesh.setPolicies(withTypo), typoError);
+  assert.equal(await fromWeb(), 'open\n');
+  await mesh.setPolicies(policies);
+  assert.equal(await fromWeb(), 'closed\n');
 });

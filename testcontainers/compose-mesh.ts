@@ -1,4 +1,5 @@
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { chmodSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import {
@@ -8,6 +9,7 @@ import {
   type StartedTestContainer,
 } from 'testcontainers';
 import { versionAbove } from '../common/cli/version.ts';
+import { systemClock } from '../common/clock/clock.ts';
 import { generateCompose } from '../mesh/compose/generate.ts';
 import { networkServiceOf } from '../mesh/compose/override.ts';
 import { defaultImages, type SigilImages } from './containers.ts';
@@ -35,11 +37,16 @@ export interface ComposeMesh extends AsyncDisposable {
   address(service: string, port: number): string;
   /** Runs a command of `sigil-server`, such as `mesh prove`, and resolves with its output. Rejects if it fails. */
   server(...args: readonly string[]): Promise<string>;
+  /**
+   * Replaces the policies, and resolves when every sidecar has accepted the new ones. Rejects with line and key if they are
+   * invalid; the earlier ones then stay.
+   */
+  setPolicies(policies: string): Promise<void>;
   /** Removes the project with its volumes. */
   stop(): Promise<void>;
 }
 
-/** Starts an unchanged Compose project with sidecars and policies, and waits as `docker compose up --wait` does. */
+/** Starts an unchanged Compose project with sidecars and policies, and waits as `docker compose up --wait` does. Rejects with line and key if the policies are invalid. */
 export async function startComposeMesh(options: ComposeMeshOptions): Promise<ComposeMesh> {
   const images = { ...defaultImages, ...options.images };
   await provideImages(images);
@@ -62,19 +69,24 @@ export async function startComposeMesh(options: ComposeMeshOptions): Promise<Com
   const stop = async () => {
     await started.down({ removeVolumes: true }).finally(removeFolder);
   };
+  let validPolicies = options.policies ?? '';
   return {
     container,
     address(service, port) {
       const network = container(networkServiceOf(service));
       return `${network.getHost()}:${network.getMappedPort(port)}`;
     },
-    async server(...args) {
-      const { exitCode, stdout, output } = await container('sigil-server').exec([
-        'sigil-server',
-        ...args,
-      ]);
-      if (exitCode === 0) return stdout;
-      throw new Error(`sigil-server ${args.join(' ')} exited with ${exitCode}: ${output}`);
+    server: (...args) => runServer(started, args),
+    async setPolicies(policies) {
+      writePolicies(folder, policies);
+      const error = await awaitPolicies(started);
+      if (error === '') validPolicies = policies;
+      else {
+        // While the file is invalid, the server's commands fail and no service can join.
+        writePolicies(folder, validPolicies);
+        await awaitPolicies(started);
+        throw new Error(`the policies are invalid: ${error}`);
+      }
     },
     stop,
     [Symbol.asyncDispose]: stop,
@@ -83,12 +95,10 @@ export async function startComposeMesh(options: ComposeMeshOptions): Promise<Com
 
 async function up(options: ComposeMeshOptions, images: Required<SigilImages>, folder: string) {
   const [output, policies] = [join(folder, 'compose.sigil.yaml'), join(folder, 'policies')];
-  const policyFile = join(policies, 'policies.yaml');
   mkdirSync(policies);
-  writeFileSync(policyFile, options.policies ?? '');
   // The server runs as another user.
   chmodSync(policies, 0o755);
-  chmodSync(policyFile, 0o644);
+  writePolicies(folder, options.policies ?? '');
   await generateCompose({
     files: options.files,
     envFiles: [],
@@ -101,12 +111,49 @@ async function up(options: ComposeMeshOptions, images: Required<SigilImages>, fo
     version: versionAbove(import.meta.url),
   });
   const files = [...options.files.map((file) => resolve(file)), output];
-  return (
-    new DockerComposeEnvironment(dirname(resolve(options.files[0])), files)
-      .withEnvironment({ SIGIL_DOCKER_SOCKET: options.dockerSocketPath ?? '/var/run/docker.sock' })
-      .withClientOptions({ commandOptions: ['--wait'] })
-      // Compose has done the waiting.
-      .withDefaultWaitStrategy(Wait.forAll([]))
-      .up()
-  );
+  const environment = new DockerComposeEnvironment(dirname(resolve(options.files[0])), files)
+    .withProjectName(`sigil-${randomBytes(6).toString('hex')}`)
+    .withEnvironment({ SIGIL_DOCKER_SOCKET: options.dockerSocketPath ?? '/var/run/docker.sock' })
+    .withClientOptions({ commandOptions: ['--wait'] })
+    // Compose has done the waiting.
+    .withDefaultWaitStrategy(Wait.forAll([]));
+  if (options.policies) {
+    // With invalid policies no sidecar gets ready, and Compose would wait for minutes without saying why.
+    const serverOnly = await environment.up(['sigil-server']);
+    await runServer(serverOnly, ['mesh', 'status']).catch(async (error: unknown) => {
+      await serverOnly.down({ removeVolumes: true });
+      throw error;
+    });
+  }
+  return environment.up();
 }
+
+async function runServer(started: StartedDockerComposeEnvironment, args: readonly string[]) {
+  const server = started.getContainer('sigil-server-1');
+  const { exitCode, stdout, output } = await server.exec(['sigil-server', ...args]);
+  if (exitCode === 0) return stdout;
+  throw new Error(`sigil-server ${args.join(' ')} exited with ${exitCode}: ${output}`);
+}
+
+/** Replaces the file in one step. The server skips the hidden one. */
+function writePolicies(folder: string, text: string): void {
+  const hidden = join(folder, 'policies', '.new');
+  writeFileSync(hidden, text);
+  chmodSync(hidden, 0o644);
+  renameSync(hidden, join(folder, 'policies', 'policies.yaml'));
+}
+
+/** Waits until the sidecars have accepted the present file. Resolves with the server's reason if it refuses the file, or else with ''. */
+async function awaitPolicies(started: StartedDockerComposeEnvironment): Promise<string> {
+  const endMs = systemClock.monotonic() + policyDeadlineMs;
+  for (;;) {
+    const json = await runServer(started, ['mesh', 'policy', 'status', '-output', 'json']);
+    const status = JSON.parse(json) as { enforced: boolean; error: string; waiting: string[] };
+    if (status.enforced || status.error !== '') return status.error;
+    if (systemClock.monotonic() > endMs)
+      throw new Error(`the policies are not enforced: ${status.waiting.join('; ')}`);
+    await systemClock.sleep(100);
+  }
+}
+
+const policyDeadlineMs = 120_000;
