@@ -117,7 +117,11 @@ function stuckPod(
   const pod = deploymentPod(`shop/web-${name}`, { mode: 'none', address: '10.0.0.9', spec });
   const state = { running: { startedAt: timeOf(sinceMs) } };
   return {
-    ...injected({ ...pod, metadata: { ...pod.metadata, ...metadata } }, 'strict', { labels }),
+    ...injected(
+      { ...pod, metadata: { ...pod.metadata, creationTimestamp: timeOf(sinceMs), ...metadata } },
+      'strict',
+      { labels },
+    ),
     status: {
       startTime: timeOf(sinceMs),
       initContainerStatuses: [{ name: 'sigil-proxy', started: false, state }],
@@ -191,16 +195,37 @@ test('the server evicts nothing until the plugin is chained again, and skips a p
     );
   }));
 
-test('the server does not evict the successor of an evicted pod, although the plugin was chained again', (t) =>
+test('the server evicts no successor of an evicted pod, on any node, whatever the clock of its node', (t) =>
   withReportingShop(t, async ({ after, cluster, clock }) => {
     const { install } = answersOf(t, cluster);
-    for (const name of ['first', 'successor']) {
-      await after(stuckPod(name, clock.now()));
-      install('n1', chainedAt(clock.now() + 2_000));
+    for (const [name, nodeName, behindMs] of [
+      ['first', 'n1', 0],
+      ['successor', 'n1', 0],
+      ['elsewhere', 'n2', 0],
+      ['behind', 'n1', 3_600_000],
+    ] as const) {
+      const metadata = { creationTimestamp: timeOf(clock.now()) };
+      await after(stuckPod(name, clock.now() - behindMs, { metadata, spec: { nodeName } }));
+      install(nodeName, chainedAt(clock.now() + 2_000));
       await clock.advance(200_000);
     }
     const names = evictionsOf(cluster).map(({ metadata }) => metadata.name);
     assert.deepEqual(new Set(names), new Set(['web-first']));
+  }));
+
+test('the server evicts a pod of the same workload again once that workload has recovered', (t) =>
+  withReportingShop(t, async ({ after, cluster, clock }) => {
+    const { install } = answersOf(t, cluster);
+    const status = { initContainerStatuses: [{ name: 'sigil-proxy', started: true }] };
+    for (const name of ['first', 'later']) {
+      await after(stuckPod(name, clock.now()));
+      install('n1', chainedAt(clock.now() + 2_000));
+      await clock.advance(200_000);
+      await after(stuckPod(name, clock.now(), { status }));
+      await clock.advance(60_000);
+    }
+    const names = evictionsOf(cluster).map(({ metadata }) => metadata.name);
+    assert.deepEqual(new Set(names), new Set(['web-first', 'web-later']));
   }));
 
 test('readDataPlanes finds Cilium in any namespace that runs its agents, and in kube-system with the role of 0.2', async (t) => {

@@ -13,19 +13,18 @@ interface Mesh extends ObservedMesh {
  * Evicts the pods that are stuck because their network was set up while the CNI plugin was not chained, and yields each.
  * A runtime calls its plugins only once for a pod, so only a new pod gets the rules. Rejects if the server may not evict.
  *
- * A pod is evicted only if it is older than the chain on its node, so its successor normally is not. In case the chain is
- * renewed again and again, the successor of an evicted pod is also spared for a day. `evictedAtMs` remembers that between calls.
+ * A pod is evicted only if it is older than the chain on its node, so its successor normally is not. In case the chain is renewed
+ * again and again, the newer pods of a workload are also spared, on every node, until the workload has recovered. So evictions cannot
+ * loop. `sparedAfterMs` keeps, by workload, the creation time of the newest pod that may be evicted; only the API server's clock counts.
  */
 export async function* replacePodsWithoutRules(
   mesh: Mesh,
-  evictedAtMs: Map<string, number>,
+  sparedAfterMs: Map<string, number>,
   signal: AbortSignal,
 ): AsyncGenerator<Pod> {
-  for (const [place, atMs] of evictedAtMs)
-    if (mesh.clock.now() - atMs > spareSuccessorsMs) evictedAtMs.delete(place);
-  const placeOf = ({ workload, node }: Pod) => `${workload} ${node}`;
-  const isSuccessor = (pod: Pod) =>
-    (pod.blocked?.sidecarRunsSinceMs ?? 0) > (evictedAtMs.get(placeOf(pod)) ?? Infinity);
+  for (const [workload, afterMs] of sparedAfterMs)
+    if (hasRecovered(mesh, workload, afterMs)) sparedAfterMs.delete(workload);
+  const isSuccessor = (pod: Pod) => pod.createdMs > (sparedAfterMs.get(pod.workload) ?? Infinity);
   const findStuck = () => [
     ...mesh.objects.pods.values().filter((pod) => isStuck(mesh, pod) && !isSuccessor(pod)),
   ];
@@ -39,11 +38,29 @@ export async function* replacePodsWithoutRules(
   };
   let budget = maxPerPass;
   for (const pod of findStuck().filter(missedPlugin)) {
+    // This comes first, because an eviction can succeed although its request fails.
+    if (!sparedAfterMs.has(pod.workload)) {
+      const createdMs = podsOf(mesh, pod.workload).map((one) => one.createdMs);
+      sparedAfterMs.set(pod.workload, Math.max(pod.createdMs, ...createdMs));
+    }
     if (!(await evict(mesh, pod, signal))) continue;
-    if (!evictedAtMs.has(placeOf(pod))) evictedAtMs.set(placeOf(pod), mesh.clock.now());
     yield pod;
     if (--budget === 0) return;
   }
+}
+
+/** Returns true if a pod that was created after `afterMs` has started, and no pod of the workload still waits. */
+function hasRecovered(mesh: Mesh, workload: string, afterMs: number): boolean {
+  const pods = podsOf(mesh, workload);
+  return (
+    pods.some(({ createdMs }) => createdMs > afterMs) &&
+    pods.every(({ sidecar }) => sidecar?.hasStarted !== false)
+  );
+}
+
+function podsOf({ objects }: Mesh, workload: string): Pod[] {
+  const [namespace = ''] = workload.split('/');
+  return [...objects.podsByNamespace.of(namespace)].filter((pod) => pod.workload === workload);
 }
 
 /**
@@ -84,5 +101,4 @@ async function evict({ client }: Mesh, pod: Pod, signal: AbortSignal): Promise<b
 
 /** A sidecar that has its rules and its agent starts within seconds. */
 const patienceMs = 120_000;
-const spareSuccessorsMs = 86_400_000;
 const maxPerPass = 10;
