@@ -218,6 +218,17 @@ for (const [condition, fakeNft, expected] of [
   });
 }
 
+test('the installer passes on what the rules lose on a kernel without conntrack zones', async (t) => {
+  const tools = mkdtempSync(join(folder, 'run-'));
+  const fakeNft = '#!/bin/sh\ncase $2 in *"zone set"*) echo Error >&2; exit 1 ;; esac\n';
+  writeFileSync(join(tools, 'nft'), fakeNft, { mode: 0o755 });
+  const env = { ...process.env, PATH: `${tools}:${String(process.env['PATH'])}` };
+  const other = spawn(script, [bin, conf, join(folder, 'none'), join(tools, 'started')], { env });
+  t.after(() => other.kill('SIGKILL'));
+  const { rules, lost } = reportOf(await once(other.stdout, 'data'));
+  assert.match(`${rules}: ${lost.join('\n')}`, /^full: the kernel has no conntrack zones, .*$/);
+});
+
 test("the installer's check of the kernel leaves no rules in its own pod", () => {
   assert.doesNotMatch(execFileSync('nft', ['list', 'tables'], { encoding: 'utf8' }), /sigil/);
 });

@@ -22,12 +22,16 @@ export async function readDataPlanes(
       if (hasCode(error, 'UNAVAILABLE')) throw error;
       return undefined;
     });
-  const [listed, felix] = await Promise.all([
+  const [listed, storedFelix] = await Promise.all([
     find<{ items?: KubeObject[] }>(
       '/api/v1/configmaps?fieldSelector=metadata.name%3Dcilium-config&resourceVersion=0',
     ),
     find<KubeObject>('/apis/crd.projectcalico.org/v1/felixconfigurations/default'),
   ]);
+  // With useV3CRDs, Calico has only this group. Otherwise the group is served by an API server of Calico, which may be down.
+  const felix =
+    storedFelix ??
+    (await find<KubeObject>('/apis/projectcalico.org/v3/felixconfigurations/default'));
   // A role of version 0.2 allows only `get`.
   const configMaps = listed?.items ?? [
     await find<KubeObject>('/api/v1/namespaces/kube-system/configmaps/cilium-config'),

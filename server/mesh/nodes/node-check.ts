@@ -5,6 +5,7 @@ import {
 } from '../../../common/catalog/finding.ts';
 import { messageOf } from '../../../common/errors/spiffe-error.ts';
 import { readNodeReports, type NodeReport } from './node-reports.ts';
+import { findPlatformProblems } from './platforms.ts';
 
 interface Problem extends Pick<Finding, 'what' | 'detail' | 'fix'> {
   /** Which meshed pods cannot start; `cni` for those whose rules the plugin sets. */
@@ -19,10 +20,12 @@ export async function checkNodes(
 ): Promise<Finding[]> {
   const { ok, warning } = findingsAbout(`The mesh of cluster ${JSON.stringify(cluster)}`);
   const { healthy, problems } = await findNodeProblems(api, signal);
+  // The check of the server's rights reports a missing right to list nodes.
+  const ofPlatforms = await findPlatformProblems(api, signal).catch(() => []);
   return [
     ...(healthy > 0 ? [ok(`nodes on which the CNI plugin is chained: ${healthy}`)] : []),
-    ...problems.map(({ subject, what, detail, fix }) =>
-      warning(what, `${subject}: ${detail}`, fix),
+    ...[...problems, ...byNodes(ofPlatforms, ({ what }) => what)].map(
+      ({ subject, what, detail, fix }) => warning(what, `${subject}: ${detail}`, fix),
     ),
   ];
 }
@@ -42,16 +45,18 @@ export async function findNodeProblems(
   const found = reports.flatMap(([node, report]) =>
     problemsOf(report).map((problem) => ({ node, problem })),
   );
-  // A failure names its pod, so failures are grouped whatever their text.
-  const groups = Map.groupBy(found, ({ problem }) =>
-    problem.stops === 'cni' ? problem.detail : problem.what,
-  );
   return {
     healthy: reports.length - new Set(found.map(({ node }) => node)).size,
-    problems: [...groups.values()].flatMap((group) =>
-      group.slice(0, 1).map(({ problem }) => ({ ...problem, subject: subjectOf(group) })),
-    ),
+    // A failure names its pod, so failures are grouped whatever their text.
+    problems: byNodes(found, ({ what, detail }) => (what === unreadLog ? what : detail)),
   };
+}
+
+/** Merges the problems that have the same key, and names their nodes. */
+function byNodes<T>(found: readonly { node: string; problem: T }[], keyOf: (problem: T) => string) {
+  return [...Map.groupBy(found, ({ problem }) => keyOf(problem)).values()].flatMap((group) =>
+    group.slice(0, 1).map(({ problem }) => ({ ...problem, subject: subjectOf(group) })),
+  );
 }
 
 function problemsOf(report: NodeReport): Problem[] {
@@ -83,21 +88,43 @@ function problemsOf(report: NodeReport): Problem[] {
       fix: 'use Linux 5.7 or later with the modules nft_fib_inet and nft_reject_inet, or do not trust clients by address',
     });
   }
+  // The two problems above cover the sentences about sockets and client addresses.
+  for (const detail of report.lost.filter((one) => !/nft_socket|client addresses/.test(one))) {
+    const fix = 'use a newer node image; see docs/platforms.md';
+    problems.push({ stops: 'none', what: 'a kernel that accepts all rules', detail, fix });
+  }
+  if (report.selinux) {
+    problems.push({
+      stops: 'none',
+      what: "an SELinux label on the socket's folder",
+      detail: "if SELinux is enforcing, pods cannot connect to the agent's socket",
+      fix: 'set the chart value selinux=true',
+    });
+  }
   if (!report.chained) {
     problems.push({
       stops: 'cni',
       what: 'a chained CNI plugin',
       detail: `${report.msg}. Meshed pods that need it, as in baseline and restricted namespaces, do not start there`,
-      fix: 'check mesh.cni.binDir and mesh.cni.confDir; a node without /bin/sh serves only namespaces of the Pod Security level privileged',
+      fix: chainingFix(report.msg),
     });
   }
   return problems;
 }
 
+function chainingFix(message: string): string {
+  const withoutPlugin = 'use only namespaces of the Pod Security level privileged';
+  if (/multus/i.test(message)) return `the plugin cannot follow Multus; ${withoutPlugin}`;
+  if (message.includes('no /bin/sh')) return withoutPlugin;
+  if (message.includes('removes it'))
+    return `stop that program from removing it, or ${withoutPlugin}`;
+  return "set mesh.cni.binDir and mesh.cni.confDir to the runtime's folders; see docs/platforms.md";
+}
+
 function unread(detail: string): Problem {
   return {
     stops: 'none',
-    what: 'a readable log of sigil-cni',
+    what: unreadLog,
     detail,
     fix: "let the server get pods/log in Sigil's namespace, as the chart does, and finish any upgrade of spiffe-csi-driver",
   };
@@ -109,4 +136,5 @@ function subjectOf(group: readonly { readonly node: string }[]): string {
   return `Node ${names.slice(0, maxNames).join(', ')}${more}`;
 }
 
+const unreadLog = 'a readable log of sigil-cni';
 const maxNames = 10;

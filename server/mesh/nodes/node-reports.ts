@@ -5,6 +5,7 @@ import type { ClusterReader } from '../../../common/catalog/finding.ts';
 import { messageOf } from '../../../common/errors/spiffe-error.ts';
 import type { KubeObject } from '../../../common/kube/kube-object.ts';
 import { configurationPath, type WebhookConfiguration } from '../../../mesh/webhook/trust.ts';
+import { listAll } from './list-all.ts';
 
 /** A line of the log of `mesh/cni/sigil-cni-install`. */
 export const nodeReportSchema = z.object({
@@ -14,6 +15,10 @@ export const nodeReportSchema = z.object({
   chained: z.boolean(),
   /** Which redirect rules the kernel accepts. */
   rules: z.enum(['full', 'no-socket', 'basic', 'none', 'unknown']),
+  /** What sigil-redirect says that the kernel loses, one sentence for each feature. */
+  lost: z.array(z.string()).default([]),
+  /** True if containers run with SELinux labels. `readNodeReports` clears it if the chart's value `selinux` is set. */
+  selinux: z.boolean().default(false),
 });
 
 export type NodeReport = z.output<typeof nodeReportSchema> | { readonly failure: string };
@@ -30,9 +35,13 @@ export async function readNodeReports(
   const installers = (await listInstallers(api, signal)).filter(
     ({ node }) => nodes?.has(node) ?? true,
   );
-  const read = (path: string): Promise<NodeReport> =>
+  const read = ({ path, hasSelinuxValue }: Installer): Promise<NodeReport> =>
     api.get(`${path}/log?container=${container}&tailLines=1`, signal).then(
-      (line) => nodeReportSchema.safeParse(line).data ?? { failure: 'its log has another format' },
+      (line) => {
+        const report = nodeReportSchema.safeParse(line).data;
+        if (report === undefined) return { failure: 'its log has another format' };
+        return { ...report, selinux: report.selinux && !hasSelinuxValue };
+      },
       (error: unknown) => ({ failure: messageOf(error) }),
     );
   const reports = new Map<string, NodeReport>();
@@ -41,7 +50,7 @@ export async function readNodeReports(
     const batch = await Promise.all(
       installers
         .splice(0, batchSize)
-        .map(async ({ node, path }) => [node, commonFailure ?? (await read(path))] as const),
+        .map(async (one) => [one.node, commonFailure ?? (await read(one))] as const),
     );
     for (const [node, report] of batch) reports.set(node, report);
     // If the API server cannot reach kubelets, each batch would wait for its timeout.
@@ -51,22 +60,29 @@ export async function readNodeReports(
   return reports;
 }
 
+interface Installer {
+  readonly node: string;
+  readonly path: string;
+  readonly hasSelinuxValue: boolean;
+}
+
+interface DriverSpec {
+  readonly nodeName?: string;
+  readonly securityContext?: { readonly seLinuxOptions?: object };
+}
+
 async function listInstallers(api: ClusterReader, signal: AbortSignal) {
   const { webhooks } = (await api.get(configurationPath, signal)) as WebhookConfiguration;
   const namespace = webhooks?.[0]?.clientConfig.service?.namespace;
-  const installers: { node: string; path: string }[] = [];
+  const installers: Installer[] = [];
   if (namespace === undefined) return installers;
   const pods = `/api/v1/namespaces/${namespace}/pods`;
-  const query = new URLSearchParams({ labelSelector: driverLabel, limit: '250' });
-  do {
-    const page = (await api.get(`${pods}?${query.toString()}`, signal)) as {
-      readonly metadata: { readonly continue?: string };
-      readonly items: readonly KubeObject[];
-    };
-    for (const { metadata, spec } of page.items.filter(runsInstaller))
-      installers.push({ node: String(spec?.['nodeName']), path: `${pods}/${metadata.name}` });
-    query.set('continue', page.metadata.continue ?? '');
-  } while (query.get('continue') !== '');
+  for await (const pod of listAll(api, pods, { labelSelector: driverLabel }, signal)) {
+    if (!runsInstaller(pod)) continue;
+    const { nodeName = '', securityContext } = pod.spec as DriverSpec;
+    const hasSelinuxValue = securityContext?.seLinuxOptions !== undefined;
+    installers.push({ node: nodeName, path: `${pods}/${pod.metadata.name}`, hasSelinuxValue });
+  }
   return installers;
 }
 

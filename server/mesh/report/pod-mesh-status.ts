@@ -127,8 +127,9 @@ function waitingCause(mesh: MeshContext, { node, addresses, sidecar }: Pod): str
   if (!mesh.isServed(node))
     return `it needs its identity and the table from the agent of node ${node}, which does not follow this server`;
   return sidecar?.rules === 'cni'
-    ? `if its probe of port 15020 stays refused, the rules are missing: see what "sigil-server k8s check" says about node ${node}, then delete the pod unless it is replaced`
-    : 'see the logs of its containers sigil-redirect and sigil-proxy';
+    ? `if its probe of port 15020 stays refused, the rules are missing: see what "sigil-server k8s check" says about node ${node}, then delete the pod unless it is replaced${otherCauses}`
+    : `see the logs of its containers sigil-redirect and sigil-proxy${otherCauses}`;
 }
 
+const otherCauses = "; a security group may also block the probe, or SELinux the agent's socket";
 const maxListedPorts = 1_024;
