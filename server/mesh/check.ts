@@ -63,7 +63,8 @@ function dataPlaneFindings({ name, showClusterIps, allowChaining }: DataPlane): 
   if (showClusterIps !== undefined) {
     const detail =
       "sidecars see a pod's address in their place. This is a security problem: even a strict pod calls an endpoint without a sidecar " +
-      'in plaintext, and a call from a node can reach a port that a policy denies. Also, the first call to each pod needs the agent, ' +
+      'in plaintext. In a pod injected before version 0.4, a call from a node can reach a port that a policy denies. ' +
+      'Also, the first call to each pod needs the agent, ' +
       'mesh.services does not apply to ClusterIPs, and sidecars of 0.2 call in plaintext';
     findings.push(warning('ClusterIPs that reach the sidecar', detail, showClusterIps));
   }
