@@ -1,6 +1,6 @@
 // server/datastore defines the server's storage interface and implements it for SQLite and
 // PostgreSQL. Both implementations must behave the same and pass the same test suite. A write to an
-// entry, agent, bundle, relationship or profile appends to the change log in the same transaction.
+// entry, agent, bundle, relationship, profile or block appends to the change log in the same transaction.
 // A released migration step never changes.
 
 import type { Bundle, JwtAuthority, X509Authority } from '../../common/spiffe/bundle.ts';
@@ -9,6 +9,7 @@ import type { RegistrationEntry } from '../../common/spiffe/registration-entry.t
 import type { Selector } from '../../common/spiffe/selector.ts';
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
+import type { BlockStore } from './block-store.ts';
 import type { EnrollmentClaim, EnrollmentProfile } from './enrollment-profile.ts';
 import type { HistoryStore } from './history-store.ts';
 import type { LeaseClaim, LeaseStore } from './lease-store.ts';
@@ -46,6 +47,7 @@ export interface Datastore {
   readonly leases: LeaseStore;
   readonly history: HistoryStore;
   readonly observations: ObservationStore;
+  readonly blocks: BlockStore;
   readonly takeover: TakeoverStore;
   close(): Promise<void>;
 }
@@ -342,14 +344,14 @@ export interface EnrollmentStore {
   pruneUses(nowMs: number): Promise<number>;
 }
 
-export type ChangeKind = 'entry' | 'agent' | 'bundle' | 'federation' | 'enrollment';
+export type ChangeKind = 'entry' | 'agent' | 'bundle' | 'federation' | 'enrollment' | 'block';
 
 /** Records that something was created, updated or deleted. Read the record to find out which. */
 export interface Change {
   /** Grows with every change, in the order in which changes became visible. */
   readonly revision: number;
   readonly kind: ChangeKind;
-  /** Entry ID, agent SPIFFE ID, trust domain name or profile name. */
+  /** Entry ID, SPIFFE ID, trust domain name or profile name. */
   readonly key: string;
 }
 

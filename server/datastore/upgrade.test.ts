@@ -37,7 +37,7 @@ test('SQLite: a profile from before API servers were stored stays bound and immu
   await assertProfileKept(t, open(path));
 });
 
-for (const version of [5, 7]) {
+for (const version of [5, 7, 8]) {
   test(`SQLite: a backup of schema ${version} is restored and migrated`, async (t) => {
     const path = join(temporaryFolder(), 'backup.sqlite3');
     copyDatabase(oldSqlite(version), path);
@@ -48,7 +48,7 @@ for (const version of [5, 7]) {
   });
 }
 
-test('SQLite: a backup keeps the observations of the mesh', async (t) => {
+test('SQLite: a backup keeps the observations and blocks of the mesh', async (t) => {
   const [path, copy] = [oldSqlite(7), join(temporaryFolder(), 'backup.sqlite3')];
   await assertMigrated(t, open(path));
   copyDatabase(path, copy);
@@ -177,6 +177,15 @@ async function assertMigrated(t: TestContext, store: Datastore, entries = 1): Pr
   assert.equal(await store.entries.count({}), 2);
   await store.history.add([{ key: lease.name, lane: 'a', hasAuthor: false, data: '' }], 9, 0);
   assert.equal((await store.history.since(0, 9)).length, entries);
+  // With two entries, an earlier call has stored the block.
+  const block = {
+    spiffeId: entryOf('a').spiffeId,
+    createdAtMs: 1,
+    x509ExpiryMs: 2 ** 41,
+    jwtExpiryMs: 3,
+  };
+  assert.equal(await store.blocks.create(block), entries === 1);
+  assert.deepEqual(await store.blocks.list(), [block]);
   await store.observations.merge('main', [seenOnce], 0);
   assert.equal((await store.observations.since('main', 0, 9))[0]?.count, entries);
 }

@@ -15,6 +15,7 @@ import type {
 } from '../../server/datastore/datastore.ts';
 import { bundleOf, entryOf } from '../database/registration.ts';
 import { enrollmentTests } from './enrollment-suite.ts';
+import { blockTests } from './block-suite.ts';
 import { historyTests } from './history-suite.ts';
 import { observationTests } from './observation-suite.ts';
 import { registrarTests } from './registrar-suite.ts';
@@ -42,6 +43,7 @@ export function datastoreSuite(name: string, open: () => Promise<Datastore>): vo
   suite(`${name}: enrollment profiles`, () => enrollmentTests(opened));
   suite(`${name}: journals and changes`, () => changeTests(opened));
   suite(`${name}: origins and leases`, () => registrarTests(opened));
+  suite(`${name}: blocks`, () => blockTests(opened));
   suite(`${name}: history`, () => historyTests(opened));
   suite(`${name}: observations`, () => observationTests(opened));
   tokenSuites(name, opened);

@@ -7,6 +7,7 @@ import {
   type MigrationOptions,
 } from '../schema-version.ts';
 import { apiServerSchema } from './api-server-schema.ts';
+import { blockSchema } from './block-schema.ts';
 import { longLimits } from './client.ts';
 import type { Database } from './database.ts';
 import { failureOf } from './failures.ts';
@@ -183,6 +184,7 @@ export const steps: readonly string[] = [
   registrarSchema,
   historySchema,
   observationSchema,
+  blockSchema,
 ];
 
 /** The schema version this code reads and writes. */

@@ -6,6 +6,7 @@ import type { Clock } from '../../../common/clock/clock.ts';
 import type { Logger } from '../../../common/log/logger.ts';
 import type { Datastore } from '../datastore.ts';
 import { PostgresAgents } from './agents.ts';
+import { PostgresBlocks } from './blocks.ts';
 import { PostgresBundles } from './bundles.ts';
 import { ChangeFeed } from './change-feed.ts';
 import { PostgresChanges } from './changes.ts';
@@ -100,6 +101,7 @@ async function openStores(database: Database, clock: Clock, log: Logger): Promis
     tokens: new PostgresTokens(database),
     fleet: new PostgresFleet(database),
     observations: new PostgresObservations(database),
+    blocks: new PostgresBlocks(database),
     history: new PostgresHistory(database),
     leases: new PostgresLeases(database),
     reviewers: new PostgresReviewers(database),

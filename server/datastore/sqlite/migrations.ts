@@ -4,6 +4,7 @@ import {
   type MigrationOptions,
 } from '../schema-version.ts';
 import { apiServerSchema } from './api-server-schema.ts';
+import { blockSchema } from './block-schema.ts';
 import type { Connection } from './connection.ts';
 import { historySchema } from './history-schema.ts';
 import { observationSchema } from './observation-schema.ts';
@@ -189,6 +190,7 @@ export const steps: readonly string[] = [
   registrarSchema,
   historySchema,
   observationSchema,
+  blockSchema,
 ];
 
 /** The schema version this code reads and writes. */

@@ -7,6 +7,7 @@ import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
 import { makeFolder } from '../../../common/files/make-folder.ts';
 import type { Datastore } from '../datastore.ts';
 import { SqliteAgents } from './agents.ts';
+import { SqliteBlocks } from './blocks.ts';
 import { SqliteBundles } from './bundles.ts';
 import { SqliteChanges } from './changes.ts';
 import { Connection } from './connection.ts';
@@ -78,6 +79,7 @@ function openLocked(
     tokens,
     fleet: new SqliteFleet(connection),
     observations: new SqliteObservations(connection),
+    blocks: new SqliteBlocks(connection, changes),
     history: new SqliteHistory(connection),
     leases: new SqliteLeases(connection),
     reviewers: new SqliteReviewers(connection),
