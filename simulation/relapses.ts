@@ -106,13 +106,11 @@ export const relapses: Readonly<Record<string, readonly Edit[]>> = {
       "{ kind: 'verified', svid }",
     ],
   ],
-  unknownPoliciesAllowAll: [
-    ['server/mesh/cluster-mesh.ts', 'this.#policyWatch.checkComplete()', ''],
-  ],
+  unknownPoliciesAllowAll: [['server/mesh/cluster-mesh.ts', 'watch.checkComplete()', 'void watch']],
   changedPolicyStaysCached: [
     ['server/mesh/policy/policy-set.ts', 'this.#lists.delete(namespace);', ''],
   ],
-  grantIsPrefixOfOtherPort: [['mesh/policy/grants.ts', '`${port};`', '`${port}`']],
+  grantIsPrefixOfOtherPort: [['mesh/policy/grants.ts', '`${first};`', '`${first}`']],
   pathPrefixSplitsSegment: [
     ['mesh/sidecar/request-policy.ts', '{ prefix: `${prefix}/` }', '{ prefix }'],
   ],

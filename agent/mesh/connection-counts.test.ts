@@ -29,7 +29,7 @@ function startCounts(t: TestContext) {
     await clock.advance(11_000);
     return server.got.splice(0);
   };
-  return { server, reportAfter };
+  return { server, reportAfter, counts, empty };
 }
 
 test('ConnectionCounts reports each connection as added once, through an outage and a change of server', async (t) => {
@@ -55,4 +55,19 @@ test('ConnectionCounts reports an overflow only when it evicts a total that no s
   assert.equal(await overflows(1_000, 256), false);
   assert.equal(await overflows(2_000, 257), true);
   assert.equal(await overflows(3_000, 1), false);
+});
+
+test('ConnectionCounts keeps the requests of a caller apart, up to a limit', async (t) => {
+  const { counts, empty, reportAfter } = startCounts(t);
+  for (let id = 0; id < 300; id++)
+    counts.add({
+      ...empty,
+      pod: 'a',
+      outcome: 'would_deny',
+      port: 80,
+      count: 1,
+      detail: `GET /${id}`,
+    });
+  const totals = await reportAfter([]);
+  assert.deepEqual([totals.length, totals.at(-1)?.count, totals[0]?.overflowed], [33, 268, false]);
 });

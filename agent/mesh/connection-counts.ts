@@ -7,11 +7,12 @@ import {
   type ConnectionTotal,
 } from '../../mesh/connections/connection-total.ts';
 import { RecentPods } from '../../mesh/connections/recent-pods.ts';
+import { boundedRequest, requestOf } from '../../mesh/connections/requests.ts';
 
 /** `mesh.proto` explains the fields. */
 type ReportedTotal = ConnectionTotal & { readonly added: number; readonly overflowed: boolean };
 
-/** The total of one pod's connections with the same outcome, peer and port. */
+/** The total of one pod's connections with the same outcome, peer, port and request. */
 interface Tally {
   readonly outcome: string;
   total: ConnectionTotal;
@@ -47,13 +48,14 @@ export class ConnectionCounts {
     this.#alarm = new Alarm(options.clock);
   }
 
-  add(seen: ConnectionTotal): void {
-    const pod = this.#pods.get(seen.pod) ?? {
+  add(logged: ConnectionTotal): void {
+    const pod = this.#pods.get(logged.pod) ?? {
       tallies: new Map<string, Tally>(),
       dropped: 0,
       droppedReported: 0,
     };
     const { tallies } = pod;
+    const seen = withBoundedRequest(logged, tallies);
     const key = keyOfTotal(seen);
     const known = tallies.get(key);
     const total = { ...seen, count: Math.max(1, (known?.total.count ?? 0) + seen.count) };
@@ -107,6 +109,26 @@ export class ConnectionCounts {
       }
     } while (due.length > 0);
   }
+}
+
+function withBoundedRequest(
+  seen: ConnectionTotal,
+  tallies: ReadonlyMap<string, Tally>,
+): ConnectionTotal {
+  const request = requestOf(seen);
+  if (request === undefined) return seen;
+  const ofCaller = tallies
+    .values()
+    .filter(
+      ({ total }) =>
+        total.peer_id === seen.peer_id &&
+        total.port === seen.port &&
+        total.outcome === seen.outcome,
+    );
+  return {
+    ...seen,
+    detail: boundedRequest(request, new Set(ofCaller.map(({ total }) => total.detail))),
+  };
 }
 
 function countUnacknowledged(tallies: ReadonlyMap<string, Tally>): number {

@@ -1,6 +1,7 @@
 // This folder defines the connection totals that agents report to the server. Memory per pod is bounded, and the public
 // address of a plaintext peer is never reported.
 import { parseSpiffeId } from '../../common/spiffe/spiffe-id.ts';
+import { requestOf } from './requests.ts';
 
 /** Connections of one kind that one sidecar saw; `mesh.proto` explains the fields. */
 export interface ConnectionTotal {
@@ -54,14 +55,9 @@ export function isPlausible(
   );
 }
 
-export function keyOfTotal({
-  pod,
-  outcome,
-  address,
-  port,
-  peer_id: peerId,
-}: ConnectionTotal): string {
-  return `${pod} ${outcome} ${address} ${port} ${peerId}`;
+export function keyOfTotal(total: ConnectionTotal): string {
+  const { pod, outcome, address, port, peer_id: peerId } = total;
+  return `${pod} ${outcome} ${address} ${port} ${peerId} ${requestOf(total) ?? ''}`;
 }
 
 /**

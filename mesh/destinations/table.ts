@@ -45,6 +45,7 @@ export interface Row {
   } | null;
   readonly all_sidecars_marked?: boolean;
   readonly is_stale?: boolean;
+  readonly blocked_ids?: readonly string[];
 }
 
 /** Returns how long an agent's table may have been out of date: 0 while it is current, and Infinity if it never was. */
@@ -68,6 +69,9 @@ export const markedKey = 'marked';
 
 /** The key of the row `is_stale`. */
 export const staleKey = 'stale';
+
+/** The key of the row `blocked_ids`. */
+export const blockedKey = 'blocked';
 
 /** The hint of a MeshWorkload's entry is this prefix followed by `NAMESPACE/NAME`. The agent recognises the workload's sidecar by it. */
 export const workloadHintPrefix = 'sigil-mesh:';
@@ -176,6 +180,7 @@ function digestOf(row: Row | undefined): bigint {
     enforced,
     all_sidecars_marked: isMarked,
     is_stale: isStale,
+    blocked_ids: blocked = [],
   } = row ?? {};
   if (
     !destination &&
@@ -184,7 +189,8 @@ function digestOf(row: Row | undefined): bigint {
     !workload &&
     !enforced &&
     isMarked !== true &&
-    isStale !== true
+    isStale !== true &&
+    blocked.length === 0
   )
     return 0n;
   const policies = [enforced?.policies ?? [], enforced?.audited ?? []].map((list) =>
@@ -200,6 +206,7 @@ function digestOf(row: Row | undefined): bigint {
     ...(workload ? [workload.labels] : []),
     ...(destination?.is_pooled === true ? [true] : []),
     ...(destination?.alpn ?? []),
+    ...blocked,
   ]);
   return BigInt(`0x${hash('sha256', text).slice(0, 32)}`);
 }

@@ -57,3 +57,13 @@ test('ruleAllows refuses an escaped slash or backslash only under a rule that na
   assert.deepEqual(allowedOf(requests, { methods: [], path_prefix: '/a' }), []);
   assert.deepEqual(allowedOf(requests, { methods: ['GET'], path_prefix: '' }), requests);
 });
+
+test('ruleAllows matches a path as a whole, with {*} for exactly one segment', () => {
+  const paths = ['/a', '/a/', '/a/1', '/a/1/', '/a/1/b', '/a/1%2Fb', '/a/;b', '/a/…', '/b/1'];
+  const allowed = (path: string) =>
+    allowedOf(
+      paths.map((one) => `GET ${one}`),
+      { methods: [], path_prefix: 'none', path },
+    );
+  assert.deepEqual([allowed('/a'), allowed('/a/{*}')], [['GET /a'], ['GET /a/1']]);
+});

@@ -9,6 +9,11 @@ export function digestOfPolicies(policies: readonly ResolvedPolicy[]): string {
   return hash('sha256', policies.map(digestOfPolicy).sort().join(), 'base64url').slice(0, 16);
 }
 
+/** Like `digestOfPolicies`, for the blocked SPIFFE IDs; empty if there are none. */
+export function digestOfBlocks(ids: readonly string[]): string {
+  return ids.length === 0 ? '' : hash('sha256', ids.toSorted().join(), 'base64url').slice(0, 16);
+}
+
 /** Returns a digest that is equal for a policy that the server resolved and for its decoded message. */
 function digestOfPolicy(policy: ResolvedPolicy): string {
   const known = digests.get(policy);
@@ -23,10 +28,10 @@ export function contentOf({ name, selector, rules }: ResolvedPolicy): unknown[] 
   return [
     name,
     selector.map(({ key, operator, values }) => [key, operator, values]),
-    rules.map(({ callers, ports, http = [] }) => [
+    rules.map(({ callers, ports, port_ranges: ranges = [], http = [] }) => [
       callers,
-      ports,
-      http.map((one) => [one.methods, one.path_prefix]),
+      [...ports, ...ranges.map(({ first, last }) => [first, last])],
+      http.map((one) => [one.methods, one.path_prefix, ...(one.path ? [one.path] : [])]),
     ]),
   ];
 }

@@ -1,12 +1,12 @@
 /**
  * Decides which filter chains a sidecar has for its grants. Removing a chain closes its connections. So the chain of a
  * grant that is no longer active stays, retired, for as long as it carries connections and all of them are still allowed.
- * The chain of an active grant is replaced, under the name `GRANT#NUMBER`, when it carries a request that is now denied.
+ * The chain of an active grant is replaced, under the name `GRANT#NUMBER`, when it carries a request that is now denied, or a caller that is now blocked.
  */
-import { grantsFor, isGranted, parseCall, prefixOf } from './grants.ts';
+import { GrantSet, grantsFor, isShared, parseCall, parseGrant, prefixOf } from './grants.ts';
 
 /** Sidecars log an open connection or request each minute. */
-const openForMs = 75_000;
+export const openForMs = 75_000;
 /** Longer than `openForMs`, so that one lost log line closes nothing. */
 const unusedAfterMs = 150_000;
 /** How much text a sidecar's open calls may take, and how much its requests: about 40,000 of each. An evicted one returns with its next log line. */
@@ -18,6 +18,8 @@ const maxHeldChains = 100_000;
 export interface Chains {
   readonly active: readonly string[];
   readonly retired: readonly string[];
+  /** The SPIFFE IDs that get no chain, although a shared grant matches them. */
+  readonly blocked?: readonly string[];
   /**
    * True if each chain holds its filters, so that it needs no agent. An agent of 0.3 served that form, and a sidecar keeps
    * it until it restarts, because a change would close its connections.
@@ -25,16 +27,27 @@ export interface Chains {
   readonly isInline: boolean;
 }
 
+interface Blocks {
+  readonly ids: ReadonlySet<string>;
+  /** True if a blocked caller may have a connection that was not logged. Then every shared chain closes. */
+  readonly mayBeUnseen: boolean;
+}
+
 /** Returns the version of a grants listener. Envoy gives it back when it reconnects, so the agent need not remember the chains. */
-export function chainsVersion({ active, retired, isInline }: Chains): string {
-  return [isInline ? '' : 'served', ...active, '', ...retired].join('\n');
+export function chainsVersion({ active, retired, blocked = [], isInline }: Chains): string {
+  const blocks = blocked.length === 0 ? [] : ['', ...blocked];
+  return [isInline ? '' : 'served', ...active, '', ...retired, ...blocks].join('\n');
 }
 
 export function parseChainsVersion(version: string | undefined): Chains | undefined {
   if (version === undefined) return undefined;
   const [form, ...names] = version.split('\n', maxHeldChains);
-  const end = names.indexOf('');
-  return { active: names.slice(0, end), retired: names.slice(end + 1), isInline: form === '' };
+  const lists: string[][] = [[]];
+  for (const name of names)
+    if (name === '') lists.push([]);
+    else lists.at(-1)?.push(name);
+  const [active = [], retired = [], blocked = []] = lists;
+  return { active, retired, blocked, isInline: form === '' };
 }
 
 export class GrantChains {
@@ -60,20 +73,31 @@ export class GrantChains {
     grants: readonly string[],
     allows: (call: string, request: string) => boolean,
     nowMs: number,
-  ): Omit<Chains, 'isInline'> {
-    const granted = new Set(grants);
+    blocks: Blocks = { ids: new Set(), mayBeUnseen: false },
+  ): Pick<Chains, 'active' | 'retired'> {
+    const granted = new GrantSet(grants);
+    const isAllowed = (call: string) =>
+      granted.covers(call) && !blocks.ids.has(parseCall(call).caller);
     const callers = new Set(grants.map((grant) => parseCall(grant).caller));
     const lastUsedMs = new Map<string, number>();
     const withDeniedCall = new Set<string>();
     for (const [key, seenMs] of this.#calls.times) {
       const [chain = '', call = ''] = key.split('\n');
       lastUsedMs.set(chain, seenMs);
-      if (nowMs - seenMs < openForMs && !isGranted(granted, call)) withDeniedCall.add(chain);
+      if (nowMs - seenMs < openForMs && !isAllowed(withNetworkOf(chain, call)))
+        withDeniedCall.add(chain);
     }
     // The log line that names the chain of a request may come later, so each chain that could carry it closes.
     const withDeniedRequest = new Set([...this.#takeDenied(allows, nowMs)].flatMap(grantsFor));
-    const mustClose = (chain: string) =>
-      withDeniedCall.has(chain) || withDeniedRequest.has(prefixOf(chain));
+    const mustClose = (chain: string) => {
+      const grant = prefixOf(chain);
+      const { caller, isConditional } = parseGrant(grant);
+      return (
+        withDeniedCall.has(chain) ||
+        withDeniedRequest.has(isConditional ? `${caller} ` : grant) ||
+        (blocks.mayBeUnseen && isShared(grant))
+      );
+    };
     const names = new Map(held.map((chain) => [prefixOf(chain), chain]));
     const active = grants.map((grant) => {
       const chain = names.get(grant) ?? grant;
@@ -83,7 +107,7 @@ export class GrantChains {
     for (const [grant, chain] of names) {
       // No access log is needed here: the grant names one caller, and that caller is now denied on every port.
       const isCallerDenied =
-        !grant.endsWith('/') && !callers.has(parseCall(grant).caller) && !isGranted(granted, grant);
+        !grant.endsWith('/') && !callers.has(parseCall(grant).caller) && !isAllowed(grant);
       if (granted.has(grant) || isCallerDenied || mustClose(chain)) continue;
       const sinceMs = this.#retiredSinceMs.get(chain) ?? nowMs;
       const lastMs = lastUsedMs.get(chain) ?? -Infinity;
@@ -107,6 +131,12 @@ export class GrantChains {
     }
     return calls;
   }
+}
+
+/** Logged calls have no address. What is known of a call on the chain of a network is that it came from that network. */
+function withNetworkOf(chain: string, call: string): string {
+  if (parseGrant(prefixOf(chain)).network === undefined) return call;
+  return `${parseCall(chain).caller} ${parseCall(call).port};`;
 }
 
 /** The time at which each call or request was last logged as open. */

@@ -3,13 +3,14 @@ import { test } from 'node:test';
 import { idOf } from '../../testkit/mesh/mesh.ts';
 import { seededRandom } from '../../testkit/random.ts';
 import { grantsListener } from '../sidecar/grants-listener.ts';
+import { rangePattern } from '../sidecar/grants-matcher.ts';
 import { listenerResource, versionOf } from '../xds/resources.ts';
-import type { ResolvedPolicy } from './decision.ts';
+import { ruleAllows, type ResolvedPolicy } from './decision.ts';
 import { GrantChains } from './grant-chains.ts';
 import {
   commonGrants,
   grantsOf,
-  isGranted,
+  GrantSet,
   prefixOf,
   refusedCaller,
   unrestrictedGrants,
@@ -17,7 +18,7 @@ import {
 
 const [web, other] = [idOf('web'), idOf('other')];
 
-test("grantsOf allows exactly what random rules allow, both by Envoy's prefix match and by isGranted", () => {
+test("grantsOf allows exactly what random rules allow, both by Envoy's prefix match and by GrantSet", () => {
   const below = seededRandom(1);
   const some = <T>(all: readonly T[]) => all.filter(() => below(3) === 0);
   const [callers, ports] = [
@@ -45,7 +46,7 @@ test("grantsOf allows exactly what random rules allow, both by Envoy's prefix ma
             ));
         const call = `${caller} ${port};`;
         assert.deepEqual(
-          [grants.some((grant) => call.startsWith(grant)), isGranted(new Set(grants), call)],
+          [grants.some((grant) => call.startsWith(grant)), new GrantSet(grants).covers(call)],
           [isAllowed, isAllowed],
           call,
         );
@@ -73,7 +74,7 @@ test('grantsOf limits a federated sidecar without a policy to its own trust doma
   const grants = grantsOf([], [], 'example.test');
   const callers = [web, 'plaintext', 'spiffe://example.test.evil/web', 'spiffe://partner.test/web'];
   assert.deepEqual(
-    callers.map((caller) => isGranted(new Set(grants), `${caller} 80;`)),
+    callers.map((caller) => new GrantSet(grants).covers(`${caller} 80;`)),
     [true, true, false, false],
   );
   const chains = new GrantChains();
@@ -167,5 +168,94 @@ test('commonGrants allows exactly the calls that both of two random lists of gra
     const expected = allowed(wanted).filter((call) => allowed(held).includes(call));
     assert.deepEqual([allowed(common), new Set(common).size], [expected, common.length]);
     assert.deepEqual(commonGrants(wanted, [...wanted, ...held]), wanted);
+  }
+});
+
+test('a range is one grant, and so is a network', () => {
+  const rule = {
+    callers: [web, 'plaintext@10.0.0.0/8'],
+    ports: [80, 1000],
+    port_ranges: [{ first: 1000, last: 60_000 }],
+  };
+  assert.deepEqual(grantsOf([{ name: '', selector: [], rules: [rule] }]), [
+    'plaintext@10.0.0.0/8 1000-60000;',
+    'plaintext@10.0.0.0/8 80;',
+    `${web} 1000-60000;`,
+    `${web} 80;`,
+  ]);
+});
+
+test('grantsOf and commonGrants never allow more than random rules with ranges and networks do', () => {
+  const below = seededRandom(3);
+  const some = <T>(all: readonly T[]) => all.filter(() => below(3) === 0);
+  const ranges = [
+    { first: 8, last: 80 },
+    { first: 79, last: 81 },
+    { first: 8, last: 9 },
+  ];
+  const randomRules = () =>
+    [1, 2].map(() => {
+      const chosen = some(ranges);
+      return {
+        callers: some([
+          web,
+          'plaintext',
+          'plaintext@10.0.0.0/8',
+          'plaintext@10.1.0.0/16',
+          'plaintext@fd00::/8',
+        ]),
+        ports: [...some([7, 80]), ...chosen.map(({ first }) => first)],
+        port_ranges: chosen,
+      };
+    });
+  const clients = [web, other, '10.0.0.1', '10.1.0.1', '11.0.0.1', 'fd00::1'];
+  for (let round = 0; round < 100; round++) {
+    const [rules, earlier] = [randomRules(), randomRules()];
+    const [wanted = [], held = []] = [rules, earlier].map((one) =>
+      grantsOf([{ name: '', selector: [], rules: one }]),
+    );
+    const [granted, common] = [new GrantSet(wanted), new GrantSet(commonGrants(wanted, held))];
+    for (const client of clients)
+      for (const port of [7, 8, 10, 80, 81, 82]) {
+        const isMtls = client.startsWith('spiffe');
+        const access = { caller: isMtls ? client : 'plaintext', address: client, port };
+        const call = `${isMtls ? client : `plaintext@${client}`} ${port};`;
+        const [now, before] = [rules, earlier].map((all) =>
+          all.some((rule) => ruleAllows(rule, access)),
+        );
+        assert.equal(granted.covers(call), now, call);
+        assert.ok(!common.covers(call) || (now && before), call);
+      }
+  }
+});
+
+test('GrantChains keeps the chain of a narrowed range until it carries a call outside the new one', () => {
+  const [chains, held] = [new GrantChains(), [`${web} 80-90;`]];
+  chains.addCall(`${web} 80-90;`, `${web} 85;`, 0);
+  assert.deepEqual(retiredBy(chains, held, [`${web} 80-85;`], 0), held);
+  assert.deepEqual(retiredBy(chains, held, [`${web} 80-84;`], 0), []);
+});
+
+test('GrantChains keeps the chain of a network only while the whole network is allowed', () => {
+  const [chains, held] = [new GrantChains(), ['plaintext@10.1.0.0/16 80;']];
+  chains.addCall('plaintext@10.1.0.0/16 80;', 'plaintext 80;', 0);
+  assert.deepEqual(chains.plan(held, held, () => true, 0).active, held);
+  assert.deepEqual(retiredBy(chains, held, ['plaintext@10.0.0.0/8 '], 0), held);
+  assert.deepEqual(retiredBy(chains, held, ['plaintext@10.1.0.0/24 80;'], 0), []);
+});
+
+test('rangePattern matches exactly the ports of a random range', () => {
+  const below = seededRandom(4);
+  for (let round = 0; round < 300; round++) {
+    const ends = [1, 2].map(() => 1 + below(Math.min(65_535, 10 ** (1 + below(5)))));
+    const [first, last] = [Math.min(...ends), Math.max(...ends)];
+    const pattern = new RegExp(`^(${rangePattern({ first, last })})$`);
+    const near = [first, last, 10, 100, 1000, 10_000].flatMap((one) => [one - 1, one, one + 1]);
+    for (const port of [...near, ...near.map(() => below(last + 10))])
+      assert.equal(
+        pattern.test(String(port)),
+        port >= first && port <= last,
+        `${port} in ${first}-${last}`,
+      );
   }
 });

@@ -37,11 +37,21 @@ test('readPolicy rejects a method, port or path prefix that no call can have', (
 test('readPolicy drops only the trailing slash of a path prefix', () => {
   const http = ['/', '/a/b', '/a/b/'].map((pathPrefix) => ({ pathPrefix }));
   assert.deepEqual(
-    readPolicy(policyOf([{ from, http }])).rules[0]?.http.map((one) => one.path_prefix),
+    readPolicy(policyOf([{ from, http }])).rules[0]?.http?.map((one) => one.path_prefix),
     ['', '/a/b', '/a/b'],
   );
 });
 
 test('isEnforcedOn is false for a pod that only a policy in mode Audit selects', () => {
   assert.equal(isEnforcedOn([policyOf([], 'Audit')], {}), false);
+});
+
+test('isEnforcedOn counts a ClusterMeshPolicy in the namespaces that it selects, and an invalid one in all', () => {
+  const verdicts = (namespaceSelector: object) => {
+    const spec = { ...policyOf([]).spec, namespaceSelector };
+    const policy = { metadata: { name: 'deny', uid: '1' }, spec };
+    return ['a', 'b'].map((team) => isEnforcedOn([policy], {}, { team }));
+  };
+  assert.deepEqual(verdicts({ matchLabels: { team: 'a' } }), [true, false]);
+  assert.deepEqual(verdicts({ matchLabel: { team: 'a' } }), [true, true]);
 });

@@ -19,7 +19,21 @@ for (const [field, invalid] of [
   ['rules[0].ports[0]', { ...rule, ports: [0] }],
   ['rules[0].from', { from: [] }],
   ['rules[0].http', { ...rule, http: [] }],
-  ['rules[0].http[0]', { ...rule, http: [{ path: '/a' }] }],
+  ['rules[0].http[0]', { ...rule, http: [{ paths: ['/a'] }] }],
+  ['rules[0].http[0]', { ...rule, http: [{ path: '/a', pathPrefix: '/a' }] }],
+  ...['', 'a', '/a/*', '/a{*}', '/{**}', '/a/../b', '/a%2fb', `/${'a'.repeat(256)}`].map(
+    (path) => ['rules[0].http[0].path', { ...rule, http: [{ path }] }] as const,
+  ),
+  ...['', '80', '0-1', '2-1', '1-65536', '1-2-3', 'http'].map(
+    (range) => ['rules[0].ports[0]', { ...rule, ports: [range] }] as const,
+  ),
+  ...['10.0.0.1', '10.0.0.0/33', '10.0.0/8', 'fe80::%eth0/64', '::/129'].map(
+    (cidr) =>
+      ['rules[0].from[0].cidrs[0]', { from: [{ plaintext: true, cidrs: [cidr] }] }] as const,
+  ),
+  ['rules[0].from[0].cidrs', { from: [{ plaintext: true, cidrs: [] }] }],
+  ['rules[0].from[0]', { from: [{ namespace: 'shop', cidrs: ['10.0.0.0/8'] }] }],
+  ['rules[0].from[0].namespaceSelector', { from: [{ namespaceSelector: { team: 'a' } }] }],
   ['rules[0].http[0].methods[0]', { ...rule, http: [{ methods: ['get'] }] }],
   ...['', 'a', '/a/../b', '/a//b', '/a%2fb', '/a?b', '/a;b'].map(
     (pathPrefix) => ['rules[0].http[0].pathPrefix', { ...rule, http: [{ pathPrefix }] }] as const,

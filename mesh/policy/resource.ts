@@ -1,18 +1,25 @@
 /**
- * Reads the MeshPolicy resource. The CRD refuses malformed policies, but a cluster may have another version of the CRD.
+ * Reads the resources MeshPolicy and ClusterMeshPolicy. The CRD refuses malformed policies, but a cluster may have another version of the CRD.
  * So parsing never throws and fails closed: whatever is not understood allows nobody, and is listed in `errors`.
  */
 import { z } from 'zod';
 import type { KubeObject, Labels } from '../../common/kube/kube-object.ts';
-import { requirementsOf, type LabelRequirement } from '../../common/kube/label-selector.ts';
-import { selectPolicies, type RequestRule } from './decision.ts';
-import { ruleSchema, specSchema, type callerSchema } from './schema.ts';
+import {
+  matchesRequirements,
+  requirementsOf,
+  type LabelRequirement,
+} from '../../common/kube/label-selector.ts';
+import { noPathPrefix, selectPolicies, type ResolvedRule } from './decision.ts';
+import { clusterSpecSchema, ruleSchema, specSchema, type callerSchema } from './schema.ts';
 
 export const policyGroup = 'sigil.dev';
 export const policyApiVersion = `${policyGroup}/v1alpha1`;
 
 export interface MeshPolicy {
+  /** Empty for a ClusterMeshPolicy. */
   readonly namespace: string;
+  /** Set only for a ClusterMeshPolicy. */
+  readonly namespaceSelector?: readonly LabelRequirement[];
   readonly name: string;
   readonly generation: number;
   /** False only for `mode: Audit`. */
@@ -26,24 +33,30 @@ export interface MeshPolicy {
 
 export type PolicyCaller = z.output<typeof callerSchema>;
 
-interface PolicyRule {
+interface PolicyRule extends Omit<ResolvedRule, 'callers'> {
   readonly from: readonly PolicyCaller[];
-  /** Empty for all ports. */
-  readonly ports: readonly number[];
-  /** Empty for a rule that allows whole connections. */
-  readonly http: readonly RequestRule[];
 }
+
+export const clusterPoliciesPath = `/apis/${policyApiVersion}/clustermeshpolicies`;
 
 /** Returns the API path of the policies of a namespace, or of all namespaces for the empty string. */
 export function meshPoliciesPath(namespace: string): string {
   return `/apis/${policyApiVersion}${namespace && `/namespaces/${namespace}`}/meshpolicies`;
 }
 
-/** Returns true if one of the MeshPolicy objects is enforcing and selects a pod with these labels. */
-export function isEnforcedOn(objects: readonly KubeObject[], labels: Labels): boolean {
-  return selectPolicies(objects.map(readPolicy), labels).some(({ isEnforcing }) => isEnforcing);
+/** Returns true if one of the objects, of either kind, is enforcing and selects a pod with these labels. */
+export function isEnforcedOn(
+  objects: readonly KubeObject[],
+  labels: Labels,
+  namespaceLabels: Labels = {},
+): boolean {
+  return selectPolicies(objects.map(readPolicy), labels).some(
+    ({ isEnforcing, namespaceSelector = [] }) =>
+      isEnforcing && matchesRequirements(namespaceSelector, namespaceLabels),
+  );
 }
 
+/** An object without a namespace is a ClusterMeshPolicy. */
 export function readPolicy({ metadata, spec = {} }: KubeObject): MeshPolicy {
   const errors: string[] = [];
   const parse = <T>(
@@ -63,21 +76,24 @@ export function readPolicy({ metadata, spec = {} }: KubeObject): MeshPolicy {
     ['podSelector'],
     'the policy selects every pod of the namespace and allows nobody',
   );
-  const given = parse(outlineSchema, spec, [], 'the policy allows nobody')?.rules ?? [];
-  const rules = (selector === undefined ? [] : given).map((rule, index) => {
-    const {
-      from = [],
-      ports = [],
-      http = [],
-    } = parse(ruleSchema, rule, ['rules', index], 'the rule allows nobody') ?? {};
-    const requests = http.map(({ methods = [], pathPrefix = '' }) => ({
-      methods,
-      path_prefix: pathPrefix.replace(/\/$/, ''),
-    }));
-    return { from, ports, http: requests };
-  });
+  const isClusterWide = metadata.namespace === undefined;
+  const namespaces = isClusterWide
+    ? parse(
+        clusterSpecSchema.shape.namespaceSelector,
+        spec['namespaceSelector'],
+        ['namespaceSelector'],
+        'the policy selects every namespace and allows nobody',
+      )
+    : undefined;
+  const outline = isClusterWide ? clusterOutlineSchema : outlineSchema;
+  const given = parse(outline, spec, [], 'the policy allows nobody')?.rules ?? [];
+  const selects = selector !== undefined && (!isClusterWide || namespaces !== undefined);
+  const rules = (selects ? given : []).map((rule, index) =>
+    ruleOf(parse(ruleSchema, rule, ['rules', index], 'the rule allows nobody') ?? { from: [] }),
+  );
   return {
     namespace: metadata.namespace ?? '',
+    ...(isClusterWide && { namespaceSelector: namespaces ? requirementsOf(namespaces) : [] }),
     name: metadata.name,
     generation: metadata.generation ?? 0,
     isEnforcing: spec['mode'] !== 'Audit',
@@ -87,8 +103,28 @@ export function readPolicy({ metadata, spec = {} }: KubeObject): MeshPolicy {
   };
 }
 
-/** Leaves the selector and each rule to be parsed alone, so that an error in one of them has a consequence of its own. */
+function ruleOf({ from, ports = [], http = [] }: z.output<typeof ruleSchema>): PolicyRule {
+  const spans = ports.map((one) => {
+    const [first = 0, last = first] = String(one).split('-').map(Number);
+    return { first, last };
+  });
+  const ranges = spans.filter(({ first, last }) => first < last);
+  const requests = http.map(({ methods = [], pathPrefix = '', path }) =>
+    path === undefined
+      ? { methods, path_prefix: pathPrefix.replace(/\/$/, '') }
+      : { methods, path_prefix: noPathPrefix, path },
+  );
+  return {
+    from,
+    ports: [...new Set(spans.map(({ first }) => first))].sort((a, b) => a - b),
+    ...(ranges.length > 0 && { port_ranges: ranges }),
+    ...(requests.length > 0 && { http: requests }),
+  };
+}
+
+/** Leaves the selectors and each rule to be parsed alone, so that an error in one of them has a consequence of its own. */
 const outlineSchema = specSchema.extend({
   podSelector: z.unknown().optional(),
   rules: z.array(z.unknown()).default([]),
 });
+const clusterOutlineSchema = outlineSchema.extend({ namespaceSelector: z.unknown().optional() });

@@ -1,9 +1,8 @@
 /** Builds the internal listener that enforces a pod's policies. It is the only way from a caller to the application. */
 import type { EnvoyMessage } from '../../envoy/messages.ts';
 import type { Chains } from '../policy/grant-chains.ts';
-import { prefixOf } from '../policy/grants.ts';
 import { callTags, stateKeys } from './call-state.ts';
-import { matchInput, useChain } from './chain-matcher.ts';
+import { grantsMatcher } from './grants-matcher.ts';
 import {
   accessLog,
   bufferBytes,
@@ -27,9 +26,10 @@ import { sidecar } from './sidecar.ts';
  * Envoy closes the connections of a chain that is removed or whose bytes change, and all connections if anything but
  * chains and matcher changes. So later versions of Sigil must serve the same bytes.
  */
-export function grantsListener(name: string, { active, retired, isInline }: Chains): EnvoyMessage {
-  // Envoy refuses an empty map, so it always has the prefix `nobody`. No call starts with that, and its chain has no filters.
-  const actions = ['nobody', ...active].map((grant) => [prefixOf(grant), useChain(grant)] as const);
+export function grantsListener(
+  name: string,
+  { active, retired, blocked = [], isInline }: Chains,
+): EnvoyMessage {
   const filters = isInline ? [setState([cluster]), applicationProxy] : [servedProxy];
   const chains = [...active, ...retired].map((grant) => ({ name: grant, filters }));
   return {
@@ -38,12 +38,7 @@ export function grantsListener(name: string, { active, retired, isInline }: Chai
     internal_listener: {},
     per_connection_buffer_limit_bytes: bufferBytes,
     listener_filters: [originalDestination, ...(isInline ? [] : [setListenerState([cluster])])],
-    filter_chain_matcher: {
-      matcher_tree: {
-        input: matchInput('FilterStateInput', { key: stateKeys.call }),
-        prefix_match_map: { map: Object.fromEntries(actions) },
-      },
-    },
+    filter_chain_matcher: grantsMatcher(active, blocked),
     filter_chains: [{ name: 'nobody' }, ...chains],
     // A call without a grant has no route.
     access_log: [accessLog(sidecar.logs.failed, logIfFlagged('noRoute', 'connectFailed'), tags)],

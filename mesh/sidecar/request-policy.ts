@@ -1,13 +1,18 @@
 /** Turns a pod's policies into the RBAC filter that authorizes each request on its HTTP ports. */
-import type { EnvoyMessage } from '../../envoy/messages.ts';
+import { typedConfig, type EnvoyMessage } from '../../envoy/messages.ts';
 import {
+  anySegment,
   escapedSlashes,
+  findNetwork,
   plaintextCaller,
+  spansOf,
+  type PortSpan,
   type RequestRule,
   type ResolvedPolicy,
   type ResolvedRule,
 } from '../policy/decision.ts';
 import { stateKeys } from './call-state.ts';
+import { cidrRange } from './grants-matcher.ts';
 import { extension } from './parts.ts';
 
 type Policies = readonly Pick<ResolvedPolicy, 'rules'>[];
@@ -17,14 +22,16 @@ export function requestPolicy(
   enforced: Policies,
   audited: Policies,
   ownDomain?: string,
+  blocked: readonly string[] = [],
 ): EnvoyMessage {
-  // With an enforcing policy, a request must match one of the rules.
+  // With an enforcing policy, a request must match one of the rules. The server leaves blocked callers out of them.
   if (enforced.length > 0)
     return extension('filters.http.rbac', 'RBAC', { rules: rbacOf(enforced) });
 
   // Without one, every request of the own trust domain passes. A federated caller passes only where a policy names it.
   const fields: Record<string, EnvoyMessage> = {};
-  if (ownDomain !== undefined) fields['rules'] = rbacOfDomain(ownDomain);
+  if (ownDomain !== undefined || blocked.length > 0)
+    fields['rules'] = rbacWithoutPolicy(ownDomain, blocked);
 
   // Shadow rules deny nothing. They only mark the requests that the policies in mode Audit would deny.
   if (audited.length > 0) fields['shadow_rules'] = rbacOf(audited);
@@ -38,30 +45,72 @@ function rbacOf(policies: Policies): EnvoyMessage {
   return { policies: Object.fromEntries(named) };
 }
 
-function rbacOfDomain(trustDomain: string): EnvoyMessage {
+function rbacWithoutPolicy(
+  ownDomain: string | undefined,
+  blocked: readonly string[],
+): EnvoyMessage {
+  const isOwn = callerMatches({
+    prefix: ownDomain === undefined ? 'spiffe://' : `spiffe://${ownDomain}/`,
+  });
+  const isBlocked = { or_ids: { ids: blocked.map((exact) => callerMatches({ exact })) } };
   const principals = [
     callerMatches({ exact: plaintextCaller }),
-    callerMatches({ prefix: `spiffe://${trustDomain}/` }),
+    blocked.length === 0 ? isOwn : { and_ids: { ids: [isOwn, { not_id: isBlocked }] } },
   ];
   return { policies: { own: { principals, permissions: [{ any: true }] } } };
 }
 
-function rbacPolicyOf({ callers, ports, http = [] }: ResolvedRule): EnvoyMessage {
-  const isToPort = anyOrAll(ports.map((port) => ({ destination_port: port })));
+function rbacPolicyOf(rule: ResolvedRule): EnvoyMessage {
+  const { callers, http = [] } = rule;
   return {
-    principals: callers.map((exact) => callerMatches({ exact })),
-    permissions: [allOf(isToPort, anyOrAll(http.map(requestMatches)))],
+    principals: callers.map(principalOf),
+    permissions: [
+      allOf(anyOrAll(spansOf(rule).map(portMatches)), anyOrAll(http.map(requestMatches))),
+    ],
   };
 }
 
-function requestMatches({ methods, path_prefix: prefix }: RequestRule): EnvoyMessage {
-  const hasMethod = methods.map((exact) => ({
-    header: { name: ':method', string_match: { exact } },
-  }));
+function principalOf(caller: string): EnvoyMessage {
+  const network = findNetwork(caller);
+  if (network === undefined) return callerMatches({ exact: caller });
+  // Unlike `remote_ip`, this address comes from no header.
+  const isFromNetwork = { direct_remote_ip: cidrRange(network) };
+  return { and_ids: { ids: [callerMatches({ exact: plaintextCaller }), isFromNetwork] } };
+}
+
+function portMatches({ first, last }: PortSpan): EnvoyMessage {
+  if (first === last) return { destination_port: first };
+  return { destination_port_range: { start: first, end: last + 1 } };
+}
+
+function requestMatches({ methods, path_prefix: prefix, path = '' }: RequestRule): EnvoyMessage {
+  const hasMethod = anyOrAll(
+    methods.map((exact) => ({ header: { name: ':method', string_match: { exact } } })),
+  );
+  if (prefix === '') return allOf(hasMethod);
   // A prefix matches whole segments: `/a` matches `/a` and `/a/b`, but not `/ab`.
-  const paths = prefix === '' ? [] : [{ exact: prefix }, { prefix: `${prefix}/` }];
-  const hasPath = paths.length === 0 ? [] : [anyOrAll(paths.map(pathMatches)), isUnambiguous];
-  return allOf(anyOrAll(hasMethod), ...hasPath);
+  const hasPrefix = anyOrAll([{ exact: prefix }, { prefix: `${prefix}/` }].map(pathMatches));
+  return allOf(hasMethod, path === '' ? hasPrefix : wholePathMatches(path), isUnambiguous);
+}
+
+/** A regular expression would exceed Envoy's limit on their size for a long path; a template has no such limit. */
+function wholePathMatches(path: string): EnvoyMessage {
+  if (!path.includes(anySegment)) return pathMatches({ exact: path });
+  const template = typedConfig(
+    'envoy.extensions.path.match.uri_template.v3.UriTemplateMatchConfig',
+    {
+      path_template: path.replaceAll(anySegment, '*'),
+    },
+  );
+  return allOf(
+    {
+      uri_template: {
+        name: 'envoy.path.match.uri_template.uri_template_matcher',
+        typed_config: template,
+      },
+    },
+    { not_rule: pathMatches({ contains: '/;' }) },
+  );
 }
 
 function pathMatches(path: EnvoyMessage): EnvoyMessage {

@@ -3,8 +3,9 @@ import { test } from 'node:test';
 import { envoy } from '../../proto/gen/envoy-mesh.js';
 import { FakeClock } from '../../testkit/fake-clock.ts';
 import { idOf } from '../../testkit/mesh/mesh.ts';
-import { policyKey, Table } from '../destinations/table.ts';
-import { digestOfPolicies } from '../policy/digest.ts';
+import { blockedKey, policyKey, Table } from '../destinations/table.ts';
+import { digestOfBlocks, digestOfPolicies } from '../policy/digest.ts';
+import { parseChainsVersion } from '../policy/grant-chains.ts';
 import type { DeltaSource } from './delta-stream.ts';
 import { InboundSession } from './inbound-session.ts';
 
@@ -52,7 +53,20 @@ function aSidecar() {
     http: streamOf(session.httpPolicyFilter(target)),
   };
   const acceptAll = () => Object.values(streams).forEach((one) => one.accept());
-  return { session, target, age, allowOnly, acceptAll, ...streams };
+  const block = (...names: string[]) =>
+    table.change([{ key: blockedKey, blocked_ids: names.map((name) => idOf(name)) }]);
+  const chains = () => parseChainsVersion(streams.grants.held.get('grants'));
+  return {
+    session,
+    block,
+    chains,
+    clock: deps.clock,
+    target,
+    age,
+    allowOnly,
+    acceptAll,
+    ...streams,
+  };
 }
 
 for (const last of ['grants', 'application', 'enforcement', 'http'] as const) {
@@ -127,4 +141,48 @@ test('a sidecar that claims a million chains is served a bounded number', () => 
   const grants = streamOf(session.grants(target), new Map([['grants', `served\n\n${claimed}`]]));
   grants.receive();
   assert.ok(grants.held.get('grants')!.split('\n').length < 101_000);
+});
+
+test('a block counts once the sidecar has accepted it, and a table that is not current does not lift it', () => {
+  const { session, block, chains, age, acceptAll, grants } = aSidecar();
+  acceptAll();
+  block('web');
+  grants.receive();
+  assert.equal(session.acceptedPolicies, '');
+  grants.answer();
+  assert.equal(session.acceptedPolicies.split(' ')[1], digestOfBlocks([idOf('web')]));
+  age.ms = 1;
+  block('job');
+  acceptAll();
+  assert.deepEqual(chains()?.blocked, [idOf('job'), idOf('web')]);
+  age.ms = 0;
+  acceptAll();
+  assert.deepEqual(chains()?.blocked, [idOf('job')]);
+});
+
+test('a block replaces the shared chain once in a new session, and later only if it carries the blocked caller', async () => {
+  const { session, block, chains, clock, acceptAll } = aSidecar();
+  const shared = () => {
+    acceptAll();
+    return chains()?.active.at(-1);
+  };
+  assert.equal(shared(), 'spiffe://');
+  block('a');
+  assert.deepEqual([shared(), shared()], ['spiffe://#1', 'spiffe://#1']);
+  await clock.advance(75_000);
+  session.addOpenCall('spiffe://#1', `${idOf('web')} 80;`);
+  block('a', 'b');
+  assert.equal(shared(), 'spiffe://#1');
+  // The log line of a connection may come after the block.
+  session.addOpenCall('spiffe://#1', `${idOf('b')} 80;`);
+  assert.equal(shared(), 'spiffe://#2');
+});
+
+test("a block removes the caller's own chain, whatever its policy allows", () => {
+  const { allowOnly, block, chains, acceptAll } = aSidecar();
+  allowOnly('web');
+  acceptAll();
+  block('web');
+  acceptAll();
+  assert.deepEqual([chains()?.active, chains()?.retired], [[], []]);
 });

@@ -11,10 +11,22 @@
  */
 import type { Clock } from '../../common/clock/clock.ts';
 import type { Labels } from '../../common/kube/kube-object.ts';
-import { markedKey, policyKey, type Table, type TableAge } from '../destinations/table.ts';
-import { ruleAllows, selectPolicies, type ResolvedPolicy } from '../policy/decision.ts';
-import { digestOfPolicies } from '../policy/digest.ts';
-import { chainsVersion, GrantChains, parseChainsVersion } from '../policy/grant-chains.ts';
+import {
+  blockedKey,
+  markedKey,
+  policyKey,
+  type Table,
+  type TableAge,
+} from '../destinations/table.ts';
+import { anyAddress, ruleAllows, selectPolicies, type ResolvedPolicy } from '../policy/decision.ts';
+import { digestOfBlocks, digestOfPolicies } from '../policy/digest.ts';
+import {
+  chainsVersion,
+  GrantChains,
+  openForMs,
+  parseChainsVersion,
+  type Chains,
+} from '../policy/grant-chains.ts';
 import { commonGrants, grantsOf, parseCall, prefixOf } from '../policy/grants.ts';
 import { applicationProxy, grantsListener } from '../sidecar/grants-listener.ts';
 import { enforcementFilter, tlsInspector } from '../sidecar/inbound-listener.ts';
@@ -54,7 +66,9 @@ export class InboundSession {
   readonly #wake: () => void;
   readonly #chains = new GrantChains();
   readonly #deliveries = new Map<Part, Delivery>();
+  readonly #startedMs: number;
   #target: PolicyTarget | undefined;
+  #blocked: ReadonlySet<string> = new Set();
   #policies: readonly ResolvedPolicy[] = [];
   #active: ReadonlySet<string> = new Set();
   #retired: ReadonlySet<string> = new Set();
@@ -66,16 +80,20 @@ export class InboundSession {
     this.#namespace = namespace;
     this.#deps = deps;
     this.#wake = wake;
+    this.#startedMs = deps.clock.monotonic();
   }
 
-  /** The digest of the enforcing policies that are in effect in the sidecar; empty while any part of them is on its way. */
+  /**
+   * The digest of the enforcing policies that are in effect in the sidecar; empty while any part of them is on its way.
+   * If it refuses blocked SPIFFE IDs, a space and their digest follow.
+   */
   get acceptedPolicies(): string {
     const accepted = (part: Part) => this.#deliveries.get(part)?.accepted;
-    const digest = accepted('grants') ?? '';
-    if (!this.#areGrantsInUse) return '';
-    if (this.#target?.httpPorts.length && accepted('httpPolicy') !== digest) return '';
+    const digest = accepted('grants');
+    if (digest === undefined || !this.#areGrantsInUse) return '';
     if (this.#target?.isInjected && accepted('enforcement') === undefined) return '';
-    return digest;
+    const lacksHttpRules = this.#target?.httpPorts.length && accepted('httpPolicy') !== digest;
+    return `${lacksHttpRules ? '' : digest} ${digestOfBlocks([...this.#blocked])}`.trimEnd();
   }
 
   /** Why Envoy rejected a part of this configuration; empty if it did not. */
@@ -87,7 +105,8 @@ export class InboundSession {
   addOpenCall(chain: string, call: string): void {
     const isRetired = this.#retired.has(chain);
     if (!isRetired && !this.#active.has(chain)) return;
-    if (this.#chains.addCall(chain, call, this.#deps.clock.monotonic()) && isRetired) this.#wake();
+    const isNew = this.#chains.addCall(chain, call, this.#deps.clock.monotonic());
+    if (isNew && (isRetired || this.#blocked.has(parseCall(call).caller))) this.#wake();
   }
 
   /** Records a websocket or another long request that the sidecar logged as open. */
@@ -109,21 +128,30 @@ export class InboundSession {
       if (policies === undefined) return undefined;
       this.#policies = policies;
       const heldChains = parseChainsVersion(held.get(sidecar.grants));
-      const wanted = grantsOf(policies, target.httpPorts, target.ownDomain);
+      const blocks = this.#planBlocks(heldChains);
+      const isUnblocked = (grant: string) => !blocks.ids.has(parseCall(grant).caller);
+      const wanted = grantsOf(policies, target.httpPorts, target.ownDomain).filter(isUnblocked);
       const grants =
         this.#isTableCurrent || heldChains === undefined
           ? wanted
-          : commonGrants(wanted, heldChains.active.map(prefixOf));
+          : commonGrants(wanted, heldChains.active.map(prefixOf)).filter(isUnblocked);
       const isWithheld = grants.join() !== wanted.join();
-      delivery.offer(isWithheld ? undefined : digestOfPolicies(policies));
+      delivery.offer(isWithheld ? '' : digestOfPolicies(policies));
+      const keepsLiftedBlock = blocks.ids.size > this.#tableBlocks.length;
 
       const { active, retired } = this.#chains.plan(
         heldChains ? [...heldChains.active, ...heldChains.retired] : [],
         grants,
         (call, request) => this.#allows(call, request),
         this.#deps.clock.monotonic(),
+        blocks,
       );
-      const chains = { active, retired, isInline: heldChains?.isInline ?? false };
+      const chains = {
+        active,
+        retired,
+        blocked: [...blocks.ids],
+        isInline: heldChains?.isInline ?? false,
+      };
       [this.#active, this.#retired] = [new Set(active), new Set(retired)];
       this.#needsProxy = !chains.isInline && active.length > 0;
       const listener = listenerResource(chainsVersion(chains), () =>
@@ -132,7 +160,7 @@ export class InboundSession {
       const unlessWithheldMs = retired.length > 0 ? retiredRecheckMs : undefined;
       return {
         resources: new Map([[sidecar.grants, listener]]),
-        recheckMs: isWithheld ? outdatedRecheckMs : unlessWithheldMs,
+        recheckMs: isWithheld || keepsLiftedBlock ? outdatedRecheckMs : unlessWithheldMs,
       };
     });
   }
@@ -153,7 +181,7 @@ export class InboundSession {
       const policies = this.#select(target);
       if (policies === undefined) return undefined;
       const { enforced, audited } = policies;
-      const filter = requestPolicy(enforced, audited, target.ownDomain);
+      const filter = requestPolicy(enforced, audited, target.ownDomain, this.#tableBlocks);
       const version = `${enforced.length === 0 ? unenforcedPrefix : ''}${versionOf(filter)}`;
       // Only a hash of the held rules is known, so any change to enforced ones could widen them.
       const heldVersion = held.get(name) ?? unenforcedPrefix;
@@ -216,6 +244,21 @@ export class InboundSession {
     };
   }
 
+  /** Returns the SPIFFE IDs to refuse. A table that is not current can add to those that the sidecar refuses, but lift none. */
+  #planBlocks(held: Chains | undefined) {
+    const before = new Set(held?.blocked);
+    const ids = new Set([...this.#tableBlocks, ...(this.#isTableCurrent ? [] : before)].sort());
+    this.#blocked = ids;
+    // A new session has not had a log line of each open connection yet, and a sidecar of 0.3 has a chain outside its grants.
+    const isYoung = this.#deps.clock.monotonic() - this.#startedMs < openForMs;
+    const mayBeUnseen = held !== undefined && !ids.isSubsetOf(before) && (isYoung || held.isInline);
+    return { ids, mayBeUnseen };
+  }
+
+  get #tableBlocks(): readonly string[] {
+    return this.#deps.table.get(blockedKey)?.blocked_ids ?? [];
+  }
+
   get #areGrantsInUse(): boolean {
     const hasProxy = this.#deliveries.get('application')?.accepted !== undefined;
     return this.#hasGrants && (hasProxy || !this.#needsProxy);
@@ -237,7 +280,8 @@ export class InboundSession {
   }
 
   #allows(call: string, request: string): boolean {
-    const access = { ...parseCall(call), request };
+    // The request has passed the chain of a grant, so its address was allowed.
+    const access = { ...parseCall(call), address: anyAddress, request };
     return (
       this.#policies.length === 0 ||
       this.#policies.some(({ rules }) => rules.some((rule) => ruleAllows(rule, access)))

@@ -199,9 +199,63 @@ export namespace envoy {
      */
     class Matcher {
       constructor(properties?: Init<Matcher>);
+      matcher_list: envoy.extract.MatcherList | null;
       matcher_tree: envoy.extract.MatcherTree | null;
+      on_no_match: envoy.extract.OnMatch | null;
       static encode(message: Init<Matcher>, writer?: Writer): Writer;
       static decode(bytes: Uint8Array, length?: number): Matcher;
+    }
+    class MatcherList {
+      constructor(properties?: Init<MatcherList>);
+      matchers: envoy.extract.FieldMatcher[];
+      static encode(message: Init<MatcherList>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): MatcherList;
+    }
+    class FieldMatcher {
+      constructor(properties?: Init<FieldMatcher>);
+      predicate: envoy.extract.Predicate | null;
+      on_match: envoy.extract.OnMatch | null;
+      static encode(message: Init<FieldMatcher>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): FieldMatcher;
+    }
+    class Predicate {
+      constructor(properties?: Init<Predicate>);
+      single_predicate: envoy.extract.SinglePredicate | null;
+      and_matcher: envoy.extract.PredicateList | null;
+      static encode(message: Init<Predicate>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): Predicate;
+    }
+    class PredicateList {
+      constructor(properties?: Init<PredicateList>);
+      predicate: envoy.extract.Predicate[];
+      static encode(message: Init<PredicateList>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): PredicateList;
+    }
+    class SinglePredicate {
+      constructor(properties?: Init<SinglePredicate>);
+      input: envoy.extract.TypedExtensionConfig | null;
+      value_match: envoy.extract.StringMatcher | null;
+      custom_match: envoy.extract.TypedExtensionConfig | null;
+      static encode(message: Init<SinglePredicate>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): SinglePredicate;
+    }
+    class StringMatcher {
+      constructor(properties?: Init<StringMatcher>);
+      safe_regex: envoy.extract.RegexMatcher | null;
+      static encode(message: Init<StringMatcher>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): StringMatcher;
+    }
+    class RegexMatcher {
+      constructor(properties?: Init<RegexMatcher>);
+      google_re2: envoy.extract.GoogleRE2 | null;
+      regex: string;
+      static encode(message: Init<RegexMatcher>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): RegexMatcher;
+    }
+    class GoogleRE2 {
+      constructor(properties?: Init<GoogleRE2>);
+      static encode(message: Init<GoogleRE2>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): GoogleRE2;
     }
     class MatcherTree {
       constructor(properties?: Init<MatcherTree>);
@@ -218,6 +272,7 @@ export namespace envoy {
     }
     class OnMatch {
       constructor(properties?: Init<OnMatch>);
+      matcher: envoy.extract.Matcher | null;
       action: envoy.extract.TypedExtensionConfig | null;
       static encode(message: Init<OnMatch>, writer?: Writer): Writer;
       static decode(bytes: Uint8Array, length?: number): OnMatch;

@@ -46,6 +46,10 @@ export namespace sigil {
          */
         is_stale: boolean;
         workload: sigil.server.v1.WorkloadLabels | null;
+        /**
+         * The SPIFFE IDs that every sidecar refuses.
+         */
+        blocked_ids: string[];
         static encode(message: Init<TableRow>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): TableRow;
       }
@@ -118,19 +122,27 @@ export namespace sigil {
       class ResolvedRule {
         constructor(properties?: Init<ResolvedRule>);
         /**
-         * Exact SPIFFE IDs, or "plaintext".
+         * Exact SPIFFE IDs, "plaintext", or "plaintext@CIDR", which matches no caller for an agent of 0.3.
          */
         callers: string[];
         /**
-         * Empty for all.
+         * Empty for all. It has the first port of each range too, so that an agent of 0.3 does not allow all.
          */
         ports: number[];
         /**
          * If set, the rule allows only these requests, and only on HTTP ports.
          */
         http: sigil.server.v1.RequestRule[];
+        port_ranges: sigil.server.v1.PortSpan[];
         static encode(message: Init<ResolvedRule>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): ResolvedRule;
+      }
+      class PortSpan {
+        constructor(properties?: Init<PortSpan>);
+        first: number;
+        last: number;
+        static encode(message: Init<PortSpan>, writer?: Writer): Writer;
+        static decode(bytes: Uint8Array, length?: number): PortSpan;
       }
       class RequestRule {
         constructor(properties?: Init<RequestRule>);
@@ -142,6 +154,10 @@ export namespace sigil {
          * Whole segments, without a slash at the end. Empty for all.
          */
         path_prefix: string;
+        /**
+         * A whole path, in which {*} stands for one segment. Then path_prefix is one that no path has, for an agent of 0.3.
+         */
+        path: string;
         static encode(message: Init<RequestRule>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): RequestRule;
       }
@@ -254,6 +270,7 @@ export namespace sigil {
         envoy_version: string;
         /**
          * The digest of the enforcing policies that are in effect in the sidecar; empty while any part of them is on its way.
+         * If the sidecar refuses blocked SPIFFE IDs, a space and their digest follow.
          */
         accepted_policies: string;
         /**
@@ -310,7 +327,7 @@ export namespace sigil {
         reason: string;
         message: string;
         /**
-         * "all ports", "ports 3306,9090", or empty when it refuses plain clients.
+         * "all ports", "ports 3306,9090", or empty when it refuses plaintext clients.
          */
         accepts_plain: string;
         /**
@@ -354,7 +371,7 @@ export namespace sigil {
          */
         outcome: string;
         /**
-         * The TLS version, why the handshake failed, or the method and the start of the path of the last denied request.
+         * The TLS version, why the handshake failed, or the method and the start of the path of a denied request.
          */
         detail: string;
         count: number;
@@ -505,7 +522,7 @@ export namespace sigil {
          */
         window_ms: number;
         /**
-         * MeshPolicy objects in JSON.
+         * MeshPolicy and ClusterMeshPolicy objects in JSON.
          */
         policies: string[];
         static encode(message: Init<CheckPoliciesRequest>, writer?: Writer): Writer;
@@ -563,6 +580,58 @@ export namespace sigil {
         warnings: string[];
         static encode(message: Init<PolicyState>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): PolicyState;
+      }
+      class BlockRequest {
+        constructor(properties?: Init<BlockRequest>);
+        spiffe_id: string;
+        /**
+         * How long to wait for the sidecars; at most 20 s.
+         */
+        wait_ms: number;
+        static encode(message: Init<BlockRequest>, writer?: Writer): Writer;
+        static decode(bytes: Uint8Array, length?: number): BlockRequest;
+      }
+      class BlockResponse {
+        constructor(properties?: Init<BlockResponse>);
+        /**
+         * False if the ID was blocked already, or was not blocked.
+         */
+        changed: boolean;
+        /**
+         * The number of sidecars that have acknowledged the present blocks.
+         */
+        acknowledged: number;
+        /**
+         * The other sidecars, with the reason. Each list has at most 1,000 pods.
+         */
+        unreached: sigil.server.v1.PodNote[];
+        /**
+         * The rest is set only for a block. Pods that accept plaintext, with the ports.
+         */
+        plaintext: sigil.server.v1.PodNote[];
+        /**
+         * Pods that have the identity, with their workloads.
+         */
+        holders: sigil.server.v1.PodNote[];
+        blocked_at_ms: number;
+        /**
+         * When the last SVIDs that agents got expire; 0 for an ID of another trust domain.
+         */
+        x509_svids_expire_at_ms: number;
+        jwt_svids_expire_at_ms: number;
+        static encode(message: Init<BlockResponse>, writer?: Writer): Writer;
+        static decode(bytes: Uint8Array, length?: number): BlockResponse;
+      }
+      class PodNote {
+        constructor(properties?: Init<PodNote>);
+        cluster: string;
+        /**
+         * NAMESPACE/NAME.
+         */
+        pod: string;
+        message: string;
+        static encode(message: Init<PodNote>, writer?: Writer): Writer;
+        static decode(bytes: Uint8Array, length?: number): PodNote;
       }
       class CheckNamespaceResponse {
         constructor(properties?: Init<CheckNamespaceResponse>);

@@ -210,6 +210,7 @@ export const sigil = $root.sigil = (() => {
             v1.TableRow = (function() {
 
                 const TableRow = function (properties) {
+                    this.blocked_ids = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -224,6 +225,7 @@ export const sigil = $root.sigil = (() => {
                 TableRow.prototype.all_sidecars_marked = false;
                 TableRow.prototype.is_stale = false;
                 TableRow.prototype.workload = null;
+                TableRow.prototype.blocked_ids = $util.emptyArray;
 
                 TableRow.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -248,6 +250,9 @@ export const sigil = $root.sigil = (() => {
                         writer.uint32(56).bool(message.is_stale);
                     if (message.workload != null && $Object.hasOwnProperty.call(message, "workload"))
                         $root.sigil.server.v1.WorkloadLabels.encode(message.workload, writer.uint32(66).fork(), _depth + 1).ldelim();
+                    if (message.blocked_ids != null && message.blocked_ids.length)
+                        for (let i = 0; i < message.blocked_ids.length; ++i)
+                            writer.uint32(74).string(message.blocked_ids[i]);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -336,6 +341,14 @@ export const sigil = $root.sigil = (() => {
                                 if (wireType !== 2)
                                     break;
                                 message.workload = $root.sigil.server.v1.WorkloadLabels.decode(reader, reader.size(), $undefined, _depth + 1, message.workload);
+                                continue;
+                            }
+                        case 9: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.blocked_ids && message.blocked_ids.length))
+                                    message.blocked_ids = [];
+                                message.blocked_ids.push(reader.stringVerify());
                                 continue;
                             }
                         }
@@ -889,6 +902,7 @@ export const sigil = $root.sigil = (() => {
                     this.callers = [];
                     this.ports = [];
                     this.http = [];
+                    this.port_ranges = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -898,6 +912,7 @@ export const sigil = $root.sigil = (() => {
                 ResolvedRule.prototype.callers = $util.emptyArray;
                 ResolvedRule.prototype.ports = $util.emptyArray;
                 ResolvedRule.prototype.http = $util.emptyArray;
+                ResolvedRule.prototype.port_ranges = $util.emptyArray;
 
                 ResolvedRule.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -914,6 +929,9 @@ export const sigil = $root.sigil = (() => {
                     if (message.http != null && message.http.length)
                         for (let i = 0; i < message.http.length; ++i)
                             $root.sigil.server.v1.RequestRule.encode(message.http[i], writer.uint32(26).fork(), _depth + 1).ldelim();
+                    if (message.port_ranges != null && message.port_ranges.length)
+                        for (let i = 0; i < message.port_ranges.length; ++i)
+                            $root.sigil.server.v1.PortSpan.encode(message.port_ranges[i], writer.uint32(34).fork(), _depth + 1).ldelim();
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -977,6 +995,14 @@ export const sigil = $root.sigil = (() => {
                                 message.http.push($root.sigil.server.v1.RequestRule.decode(reader, reader.size(), $undefined, _depth + 1));
                                 continue;
                             }
+                        case 4: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.port_ranges && message.port_ranges.length))
+                                    message.port_ranges = [];
+                                message.port_ranges.push($root.sigil.server.v1.PortSpan.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -997,6 +1023,100 @@ export const sigil = $root.sigil = (() => {
                 return ResolvedRule;
             })();
 
+            v1.PortSpan = (function() {
+
+                const PortSpan = function (properties) {
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                PortSpan.prototype.first = 0;
+                PortSpan.prototype.last = 0;
+
+                PortSpan.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.first != null && $Object.hasOwnProperty.call(message, "first") && message.first !== 0)
+                        writer.uint32(8).uint32(message.first);
+                    if (message.last != null && $Object.hasOwnProperty.call(message, "last") && message.last !== 0)
+                        writer.uint32(16).uint32(message.last);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                PortSpan.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.sigil.server.v1.PortSpan();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.uint32())
+                                    message.first = value;
+                                else
+                                    delete message.first;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.uint32())
+                                    message.last = value;
+                                else
+                                    delete message.last;
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                return PortSpan;
+            })();
+
             v1.RequestRule = (function() {
 
                 const RequestRule = function (properties) {
@@ -1009,6 +1129,7 @@ export const sigil = $root.sigil = (() => {
 
                 RequestRule.prototype.methods = $util.emptyArray;
                 RequestRule.prototype.path_prefix = "";
+                RequestRule.prototype.path = "";
 
                 RequestRule.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -1022,6 +1143,8 @@ export const sigil = $root.sigil = (() => {
                             writer.uint32(10).string(message.methods[i]);
                     if (message.path_prefix != null && $Object.hasOwnProperty.call(message, "path_prefix") && message.path_prefix !== "")
                         writer.uint32(18).string(message.path_prefix);
+                    if (message.path != null && $Object.hasOwnProperty.call(message, "path") && message.path !== "")
+                        writer.uint32(26).string(message.path);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -1070,6 +1193,15 @@ export const sigil = $root.sigil = (() => {
                                     message.path_prefix = value;
                                 else
                                     delete message.path_prefix;
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.path = value;
+                                else
+                                    delete message.path;
                                 continue;
                             }
                         }
@@ -4166,6 +4298,375 @@ export const sigil = $root.sigil = (() => {
                 };
 
                 return PolicyState;
+            })();
+
+            v1.BlockRequest = (function() {
+
+                const BlockRequest = function (properties) {
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                BlockRequest.prototype.spiffe_id = "";
+                BlockRequest.prototype.wait_ms = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+                BlockRequest.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.spiffe_id != null && $Object.hasOwnProperty.call(message, "spiffe_id") && message.spiffe_id !== "")
+                        writer.uint32(10).string(message.spiffe_id);
+                    if (message.wait_ms != null && $Object.hasOwnProperty.call(message, "wait_ms") && (typeof message.wait_ms === "object" ? message.wait_ms.low || message.wait_ms.high : message.wait_ms !== 0))
+                        writer.uint32(16).uint64(message.wait_ms);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                BlockRequest.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.sigil.server.v1.BlockRequest();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.spiffe_id = value;
+                                else
+                                    delete message.spiffe_id;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                    message.wait_ms = value;
+                                else
+                                    delete message.wait_ms;
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                return BlockRequest;
+            })();
+
+            v1.BlockResponse = (function() {
+
+                const BlockResponse = function (properties) {
+                    this.unreached = [];
+                    this.plaintext = [];
+                    this.holders = [];
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                BlockResponse.prototype.changed = false;
+                BlockResponse.prototype.acknowledged = 0;
+                BlockResponse.prototype.unreached = $util.emptyArray;
+                BlockResponse.prototype.plaintext = $util.emptyArray;
+                BlockResponse.prototype.holders = $util.emptyArray;
+                BlockResponse.prototype.blocked_at_ms = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+                BlockResponse.prototype.x509_svids_expire_at_ms = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+                BlockResponse.prototype.jwt_svids_expire_at_ms = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+                BlockResponse.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.changed != null && $Object.hasOwnProperty.call(message, "changed") && message.changed !== false)
+                        writer.uint32(8).bool(message.changed);
+                    if (message.acknowledged != null && $Object.hasOwnProperty.call(message, "acknowledged") && message.acknowledged !== 0)
+                        writer.uint32(16).uint32(message.acknowledged);
+                    if (message.unreached != null && message.unreached.length)
+                        for (let i = 0; i < message.unreached.length; ++i)
+                            $root.sigil.server.v1.PodNote.encode(message.unreached[i], writer.uint32(26).fork(), _depth + 1).ldelim();
+                    if (message.plaintext != null && message.plaintext.length)
+                        for (let i = 0; i < message.plaintext.length; ++i)
+                            $root.sigil.server.v1.PodNote.encode(message.plaintext[i], writer.uint32(34).fork(), _depth + 1).ldelim();
+                    if (message.holders != null && message.holders.length)
+                        for (let i = 0; i < message.holders.length; ++i)
+                            $root.sigil.server.v1.PodNote.encode(message.holders[i], writer.uint32(42).fork(), _depth + 1).ldelim();
+                    if (message.blocked_at_ms != null && $Object.hasOwnProperty.call(message, "blocked_at_ms") && (typeof message.blocked_at_ms === "object" ? message.blocked_at_ms.low || message.blocked_at_ms.high : message.blocked_at_ms !== 0))
+                        writer.uint32(48).uint64(message.blocked_at_ms);
+                    if (message.x509_svids_expire_at_ms != null && $Object.hasOwnProperty.call(message, "x509_svids_expire_at_ms") && (typeof message.x509_svids_expire_at_ms === "object" ? message.x509_svids_expire_at_ms.low || message.x509_svids_expire_at_ms.high : message.x509_svids_expire_at_ms !== 0))
+                        writer.uint32(56).uint64(message.x509_svids_expire_at_ms);
+                    if (message.jwt_svids_expire_at_ms != null && $Object.hasOwnProperty.call(message, "jwt_svids_expire_at_ms") && (typeof message.jwt_svids_expire_at_ms === "object" ? message.jwt_svids_expire_at_ms.low || message.jwt_svids_expire_at_ms.high : message.jwt_svids_expire_at_ms !== 0))
+                        writer.uint32(64).uint64(message.jwt_svids_expire_at_ms);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                BlockResponse.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.sigil.server.v1.BlockResponse();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.changed = value;
+                                else
+                                    delete message.changed;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.uint32())
+                                    message.acknowledged = value;
+                                else
+                                    delete message.acknowledged;
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.unreached && message.unreached.length))
+                                    message.unreached = [];
+                                message.unreached.push($root.sigil.server.v1.PodNote.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.plaintext && message.plaintext.length))
+                                    message.plaintext = [];
+                                message.plaintext.push($root.sigil.server.v1.PodNote.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.holders && message.holders.length))
+                                    message.holders = [];
+                                message.holders.push($root.sigil.server.v1.PodNote.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
+                        case 6: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                    message.blocked_at_ms = value;
+                                else
+                                    delete message.blocked_at_ms;
+                                continue;
+                            }
+                        case 7: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                    message.x509_svids_expire_at_ms = value;
+                                else
+                                    delete message.x509_svids_expire_at_ms;
+                                continue;
+                            }
+                        case 8: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                    message.jwt_svids_expire_at_ms = value;
+                                else
+                                    delete message.jwt_svids_expire_at_ms;
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                return BlockResponse;
+            })();
+
+            v1.PodNote = (function() {
+
+                const PodNote = function (properties) {
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                PodNote.prototype.cluster = "";
+                PodNote.prototype.pod = "";
+                PodNote.prototype.message = "";
+
+                PodNote.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.cluster != null && $Object.hasOwnProperty.call(message, "cluster") && message.cluster !== "")
+                        writer.uint32(10).string(message.cluster);
+                    if (message.pod != null && $Object.hasOwnProperty.call(message, "pod") && message.pod !== "")
+                        writer.uint32(18).string(message.pod);
+                    if (message.message != null && $Object.hasOwnProperty.call(message, "message") && message.message !== "")
+                        writer.uint32(26).string(message.message);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                PodNote.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.sigil.server.v1.PodNote();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.cluster = value;
+                                else
+                                    delete message.cluster;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.pod = value;
+                                else
+                                    delete message.pod;
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.message = value;
+                                else
+                                    delete message.message;
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                return PodNote;
             })();
 
             v1.CheckNamespaceResponse = (function() {

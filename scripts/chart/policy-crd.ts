@@ -1,15 +1,38 @@
-/** Generates the CRD of MeshPolicy from the schema with which the server parses policies. */
+/** Generates the CRDs of MeshPolicy and ClusterMeshPolicy from the schema with which the server parses policies. */
 import { stringify } from 'yaml';
 import { z } from 'zod';
 import { policyGroup } from '../../mesh/policy/resource.ts';
-import { specSchema } from '../../mesh/policy/schema.ts';
+import { clusterSpecSchema, specSchema } from '../../mesh/policy/schema.ts';
 
 type Schema = Record<string, unknown>;
 
-export function policyCrd(): string {
-  const spec = toKubernetes(z.toJSONSchema(specSchema, { io: 'input', target: 'openapi-3.0' }));
-  const description =
-    'Lists who may call the selected pods. A pod accepts the callers of all enforcing policies that select it.';
+export const policyKinds = [
+  {
+    kind: 'MeshPolicy',
+    plural: 'meshpolicies',
+    scope: 'Namespaced',
+    schema: specSchema,
+    description:
+      'Lists who may call the selected pods. A pod accepts the callers of all enforcing policies that select it.',
+  },
+  {
+    kind: 'ClusterMeshPolicy',
+    plural: 'clustermeshpolicies',
+    scope: 'Cluster',
+    schema: clusterSpecSchema,
+    description:
+      'Acts as a MeshPolicy in each selected namespace. Without rules, it denies by default.',
+  },
+];
+
+export function policyCrd({
+  kind,
+  plural,
+  scope,
+  schema,
+  description,
+}: (typeof policyKinds)[number]): string {
+  const spec = toKubernetes(z.toJSONSchema(schema, { io: 'input', target: 'openapi-3.0' }));
   const version = {
     name: 'v1alpha1',
     served: true,
@@ -21,11 +44,11 @@ export function policyCrd(): string {
   const crd = {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
-    metadata: { name: `meshpolicies.${policyGroup}` },
+    metadata: { name: `${plural}.${policyGroup}` },
     spec: {
       group: policyGroup,
-      scope: 'Namespaced',
-      names: { kind: 'MeshPolicy', plural: 'meshpolicies' },
+      scope,
+      names: { kind, plural },
       versions: [version],
     },
   };
@@ -35,19 +58,29 @@ export function policyCrd(): string {
 const header = '# Generated from mesh/policy/schema.ts by `npm run generate:manifests`.\n';
 
 /** Rewrites a JSON Schema into the subset that an API server accepts. */
-function toKubernetes(given: Schema): Schema {
-  const { forms, ...schema } = given;
+function toKubernetes(given: Schema, isInRule = false): Schema {
+  const { forms, anyOf: alternatives, ...schema } = given;
+  // The only union is that of a port and a range.
+  if (Array.isArray(alternatives)) {
+    const limits = Object.assign({}, ...(alternatives as Schema[])) as Schema;
+    return { ...schema, ...limits, type: undefined, 'x-kubernetes-int-or-string': true };
+  }
   // A default would be written into the stored object.
   delete schema['default'];
+  // An API server refuses a CRD whose CEL could be costly, as it is for each caller of each rule. The server checks the same.
+  if (isInRule) delete schema['x-kubernetes-validations'];
   for (const key of ['items', 'additionalProperties'])
-    if (typeof schema[key] === 'object') schema[key] = toKubernetes(schema[key] as Schema);
+    if (typeof schema[key] === 'object')
+      schema[key] = toKubernetes(schema[key] as Schema, isInRule);
   if (typeof schema['pattern'] === 'string')
     schema['pattern'] = schema['pattern'].replaceAll('\\/', '/');
   if (schema['properties'] === undefined) return schema;
 
   const { additionalProperties, properties: fields, ...object } = schema;
   const entries = Object.entries(fields as Record<string, Schema>);
-  const properties = Object.fromEntries(entries.map(([name, one]) => [name, toKubernetes(one)]));
+  const properties = Object.fromEntries(
+    entries.map(([name, one]) => [name, toKubernetes(one, isInRule || name === 'rules')]),
+  );
   if (additionalProperties !== false) return { ...object, properties };
 
   // An API server drops unknown fields unless the client asks otherwise, and a rule without one of its fields would allow

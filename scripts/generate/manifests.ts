@@ -6,14 +6,15 @@ import { format, resolveConfig } from 'prettier';
 import { stringify } from 'yaml';
 import { overlays, renderBase, renderDriver, renderOverlay } from '../chart/folders.ts';
 import { baseFolder, overlayFolder, type Folder } from '../chart/kustomization.ts';
-import { policyCrd } from '../chart/policy-crd.ts';
+import { policyCrd, policyKinds } from '../chart/policy-crd.ts';
 import { manifestsFolder } from '../chart/render.ts';
 import { valuesJsonSchema } from '../chart/values-schema.ts';
 
 const notice = '# Generated from manifests/chart by `npm run generate:manifests`.\n';
 
 await write('chart/values.schema.json', JSON.stringify(valuesJsonSchema()));
-await write('chart/files/crds/mesh/meshpolicies.yaml', policyCrd());
+for (const kind of policyKinds)
+  await write(`chart/files/crds/mesh/${kind.plural}.yaml`, policyCrd(kind));
 // The component manifests/registry reads that setting.
 await writeFolder('base', baseFolder(renderBase(), 'sigil', { REGISTRY: 'sigil.invalid' }));
 await writeFolder('csi-driver', baseFolder(renderDriver(), 'kube-system'));

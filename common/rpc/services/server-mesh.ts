@@ -35,6 +35,8 @@ export const meshService = {
     v1.CheckPoliciesResponse,
   ),
   GetPolicyStatus: unary(`${service}/GetPolicyStatus`, v1.MeshListRequest, v1.PolicyStatusResponse),
+  BlockIdentity: unary(`${service}/BlockIdentity`, v1.BlockRequest, v1.BlockResponse),
+  UnblockIdentity: unary(`${service}/UnblockIdentity`, v1.BlockRequest, v1.BlockResponse),
   CheckNamespace: unary(`${service}/CheckNamespace`, v1.MeshListRequest, v1.CheckNamespaceResponse),
 };
 
@@ -43,5 +45,6 @@ export type MeshPod = InstanceType<typeof v1.MeshPod>;
 export type MeshConnection = InstanceType<typeof v1.MeshConnection>;
 export type ObservationCoverage = InstanceType<typeof v1.ObservationCoverage>;
 export type PolicyStatusResponse = InstanceType<typeof v1.PolicyStatusResponse>;
+export type BlockResponse = InstanceType<typeof v1.BlockResponse>;
 export type CallVerdict = InstanceType<typeof v1.CallVerdict>;
 export type NamespaceFinding = InstanceType<typeof v1.NamespaceFinding>;

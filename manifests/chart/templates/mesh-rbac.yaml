@@ -16,6 +16,7 @@ rules:
   - { apiGroups: [''], resources: [limitranges, resourcequotas], verbs: [list] }
   - { apiGroups: [sigil.dev], resources: [meshpolicies], verbs: [list] }
   - { apiGroups: [admissionregistration.k8s.io], resources: [mutatingwebhookconfigurations], resourceNames: [sigil-webhook], verbs: [get, patch] }
+  - { apiGroups: [sigil.dev], resources: [clustermeshpolicies], verbs: [list] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -62,6 +63,11 @@ rules:
   - { apiGroups: [''], resources: [configmaps], resourceNames: [cilium-config], verbs: [get] }
   - { apiGroups: [''], resources: [configmaps], resourceNames: [cilium-config], verbs: [list] }
   - { apiGroups: [crd.projectcalico.org], resources: [felixconfigurations], resourceNames: [default], verbs: [get] }
+  - { apiGroups: [sigil.dev], resources: [clustermeshpolicies], verbs: [list, watch] }
+  - { apiGroups: [sigil.dev], resources: [clustermeshpolicies/status], verbs: [patch] }
+  - { apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], resourceNames: [clustermeshpolicies.sigil.dev], verbs: [get] }
+  # `mesh policy suggest` takes its selectors from these.
+  - { apiGroups: [apps], resources: [deployments, statefulsets, daemonsets, replicasets], verbs: [list] }
   {{- if and (include "sigil.hasCni" .) .Values.mesh.cni.repair }}
   # Replaces pods that missed the CNI plugin.
   - { apiGroups: [''], resources: [pods/eviction], verbs: [create] }

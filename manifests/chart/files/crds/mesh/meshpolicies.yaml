@@ -59,7 +59,7 @@ spec:
               properties:
                 podSelector:
                   type: object
-                  description: The pods of this namespace that the policy protects. {} selects all.
+                  description: The pods of the namespace that the policy protects. {} selects all.
                   x-kubernetes-preserve-unknown-fields: true
                   anyOf:
                     - maxProperties: 0
@@ -167,15 +167,70 @@ spec:
                             - required:
                                 - plaintext
                               maxProperties: 1
+                            - required:
+                                - plaintext
+                                - cidrs
+                              maxProperties: 2
+                            - required:
+                                - namespaceSelector
+                              maxProperties: 1
                           properties:
                             serviceAccount:
                               type: string
                               pattern: ^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$
-                              description: A service account, in the policy's namespace unless namespace is set.
+                              description: A service account, in the namespace of the called pod unless namespace is set.
                             namespace:
                               type: string
                               pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
                               description: Without serviceAccount, every service account of this namespace.
+                            namespaceSelector:
+                              type: object
+                              description: Every service account of the namespaces with these labels.
+                              x-kubernetes-preserve-unknown-fields: true
+                              anyOf:
+                                - maxProperties: 0
+                                - required:
+                                    - matchLabels
+                                  maxProperties: 1
+                                - required:
+                                    - matchExpressions
+                                  maxProperties: 1
+                                - required:
+                                    - matchLabels
+                                    - matchExpressions
+                                  maxProperties: 2
+                              properties:
+                                matchLabels:
+                                  maxProperties: 16
+                                  type: object
+                                  additionalProperties:
+                                    type: string
+                                    pattern: ^([A-Za-z0-9]([-\w.]{0,61}[A-Za-z0-9])?)?$
+                                matchExpressions:
+                                  maxItems: 16
+                                  type: array
+                                  items:
+                                    type: object
+                                    required:
+                                      - key
+                                      - operator
+                                    properties:
+                                      key:
+                                        type: string
+                                        pattern: ^([-a-z0-9.]{1,253}/)?[A-Za-z0-9]([-\w.]{0,61}[A-Za-z0-9])?$
+                                      operator:
+                                        type: string
+                                        enum:
+                                          - In
+                                          - NotIn
+                                          - Exists
+                                          - DoesNotExist
+                                      values:
+                                        maxItems: 64
+                                        type: array
+                                        items:
+                                          type: string
+                                          pattern: ^([A-Za-z0-9]([-\w.]{0,61}[A-Za-z0-9])?)?$
                             spiffeID:
                               type: string
                               maxLength: 2048
@@ -186,17 +241,26 @@ spec:
                               enum:
                                 - true
                               description: Every client without mTLS. Strict mode still refuses them.
+                            cidrs:
+                              minItems: 1
+                              type: array
+                              items:
+                                type: string
+                                format: cidr
+                              description: Limits plaintext to the clients in these networks.
+                              maxItems: 64
                         description: The callers.
                         maxItems: 256
                       ports:
-                        description: TCP ports of the pod, not of its Service. Absent means all.
+                        description: TCP ports of the pod, not of its Service, or ranges such as "8000-8010". Absent means all.
                         maxItems: 128
                         minItems: 1
                         type: array
                         items:
-                          type: integer
                           minimum: 1
                           maximum: 65535
+                          pattern: ^[1-9]\d{0,4}-[1-9]\d{0,4}$
+                          x-kubernetes-int-or-string: true
                       http:
                         description: Limits the rule to these requests, on the ports of the pod's annotation sigil/http-ports.
                         maxItems: 128
@@ -217,6 +281,13 @@ spec:
                                 - methods
                                 - pathPrefix
                               maxProperties: 2
+                            - required:
+                                - path
+                              maxProperties: 1
+                            - required:
+                                - methods
+                                - path
+                              maxProperties: 2
                           properties:
                             methods:
                               description: Absent means all.
@@ -232,6 +303,12 @@ spec:
                               minLength: 1
                               maxLength: 1024
                               pattern: ^(/[-\w~:@!$&'()*+,=][-\w.~:@!$&'()*+,=]*|/\.[-\w~][-\w.~]*)*/?$
+                            path:
+                              description: The whole path, instead of pathPrefix. {*} stands for one segment.
+                              type: string
+                              minLength: 1
+                              maxLength: 256
+                              pattern: ^(/[-\w~:@!$&'()+,=][-\w.~:@!$&'()+,=]*|/\.[-\w~][-\w.~]*|/\{\*\})*/?$
             status:
               type: object
               properties:
