@@ -1,5 +1,5 @@
 // The cases of Istio's and Linkerd's authorization suites that a MeshPolicy can express, from the resource through the server's model
-// to real sidecars. Their cases on deny rules, JWTs, client networks and gateways do not apply. Path normalisation is in http.test.ts.
+// to real sidecars. Their cases on deny rules, JWTs and gateways do not apply. Path normalisation is in http.test.ts.
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
@@ -154,6 +154,77 @@ const cases: [name: string, policies: KubeObject[], allowed: Record<string, read
       'a rule for the whole port covers the paths that a narrower rule leaves out',
       [orders({ from: [web], http: [{ pathPrefix: '/open' }] }, { from: [web], ports: [8080] })],
       { 'shop/orders http GET /closed': ['shop/web'], 'shop/orders h2 GET /closed': [] },
+    ],
+    [
+      'ranges admit their ends and nothing beyond, also where they overlap',
+      [
+        orders(
+          { from: [web], ports: ['7000-8080'] },
+          { from: [{ serviceAccount: 'report' }], ports: ['7001-9000', '2-6999'] },
+          { from: [{ namespace: 'billing' }], ports: ['6999-8079', '10001-65534'] },
+        ),
+      ],
+      {
+        'shop/orders tcp': ['shop/web', 'billing/web'],
+        'shop/orders http GET /': ['shop/web', 'shop/report'],
+        'shop/orders h2 GET /': ['shop/report'],
+      },
+    ],
+    [
+      'a network admits its plaintext clients, and none of its mTLS callers',
+      [orders({ from: [{ plaintext: true, cidrs: ['fd00::/8', '10.211.0.0/24'] }] })],
+      everyProtocol(['outside']),
+    ],
+    [
+      'a network admits no client from outside it, and none on other ports',
+      [
+        orders(
+          { from: [{ plaintext: true, cidrs: ['10.211.0.6/31'] }] },
+          { from: [{ plaintext: true, cidrs: ['10.211.0.5/32'] }], ports: ['8000-8999'] },
+        ),
+      ],
+      { 'shop/orders tcp': [], 'shop/orders http GET /': ['outside'], 'shop/orders h2 GET /': [] },
+    ],
+    [
+      'the labels of a namespace admit all its accounts',
+      [
+        orders({
+          from: [
+            { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'billing' } } },
+          ],
+        }),
+      ],
+      everyProtocol(['billing/web']),
+    ],
+    [
+      'a path matches as a whole, and {*} stands for one segment',
+      [
+        orders({
+          from: [web],
+          http: ['/exact', '/a.b/{*}/items', '/end/{*}/', `/${'long/'.repeat(48)}{*}`].map(
+            (path) => ({ path }),
+          ),
+        }),
+      ],
+      Object.fromEntries([
+        ...[
+          '/exact?a=/b',
+          '/a.b/1/items?q',
+          '/a.b/x:y=*%20/items',
+          '/end/1/',
+          `/${'long/'.repeat(48)}1`,
+        ].map((path) => [`shop/orders http GET ${path}`, ['shop/web']] as const),
+        ...[
+          '/exact/',
+          '/exact/a',
+          '/a.b/items',
+          '/aXb/1/items',
+          '/a.b/1/2/items',
+          '/a.b/;x/items',
+          '/a.b/1%2F2/items',
+          '/end/1',
+        ].map((path) => [`shop/orders http GET ${path}`, []] as const),
+      ]),
     ],
   ];
 

@@ -184,7 +184,7 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
           await waitForEvent('store', /MeshNotInjected +pod\/orders.*restart it/);
           assert.match(
             await mesh('status -namespace store'),
-            /Pods: 2. With a sidecar: 0. Accepting plain clients: 2./,
+            /Pods: 2. With a sidecar: 0. Accepting plaintext clients: 2./,
           );
           const startMs = performance.now();
           await roll('web orders');

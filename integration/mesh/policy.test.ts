@@ -2,7 +2,7 @@
 // one left.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { markedKey, policyKey, Table } from '../../mesh/destinations/table.ts';
+import { blockedKey, markedKey, policyKey, Table } from '../../mesh/destinations/table.ts';
 import type { ResolvedRule } from '../../mesh/policy/decision.ts';
 import { idOf, podRowOf } from '../../testkit/mesh/mesh.ts';
 import { eventually, when } from '../harness/poll.ts';
@@ -184,6 +184,35 @@ test('a denied caller that delays its handshake past the first policy never reac
   shell('nft delete table inet stall');
   assert.equal(await stalled(), undefined, 'the caller gets no greeting');
   await lab.logged({ outcome: 'denied', peer_id: idOf('webhook'), port: 3306 });
+});
+
+const block = (...callers: string[]) =>
+  applyAndWait(() =>
+    lab.table.change([{ key: blockedKey, blocked_ids: callers.map((one) => idOf(one)) }]),
+  );
+
+test('a block refuses its caller and closes its connections on a pod without a policy, until it is lifted', async () => {
+  const lost = await openUnrestricted(web);
+  const plaintext = await open(unmeshed);
+  await block('web');
+  assert.deepEqual([await lost(), await plaintext('after')], [undefined, 'after']);
+  assert.deepEqual([await answers(web), await answers(webhook)], [false, true]);
+  await lab.logged({ outcome: 'denied', peer_id: idOf('web') });
+  await block();
+  assert.equal(await answers(web), true);
+});
+
+test('a block overrides a policy that allows its caller, and leaves the other callers connected', async () => {
+  const range = { ports: [6999], port_ranges: [{ first: 6999, last: 7001 }] };
+  await joinPolicy({ callers: [idOf('web'), idOf('webhook')], ...range });
+  lab.seen.length = 0;
+  const [lost, kept] = [await open(web), await open(webhook)];
+  await block('web');
+  assert.deepEqual(
+    [await lost(), await kept('after'), await answers(web)],
+    [undefined, 'after', false],
+  );
+  await block();
 });
 
 test('without the agent a new permissive pod serves, unless a policy selected it at admission', async () => {

@@ -73,6 +73,7 @@ const authorizer = new Authorizer({
   adminIds: new Set([callers['admin by config'].identity.spiffeId]),
   entries: {
     isAdmin: (id) => id === callers['admin by entry'].identity.spiffeId,
+    isBlocked: () => false,
     isDownstream: (id) => id === callers.downstream.identity.spiffeId,
   },
   agents: {

@@ -13,6 +13,7 @@ interface AuthorizerOptions {
   readonly entries: {
     isAdmin(id: SpiffeId): boolean;
     isDownstream(id: SpiffeId): boolean;
+    isBlocked(id: SpiffeId): boolean;
   };
   readonly agents: {
     /** Throws an AGENT_ error unless this is an active agent. */
@@ -58,6 +59,8 @@ export class Authorizer {
 
   #findPrivilege(allowed: readonly CallerKind[], id: SpiffeId): Authorization | undefined {
     const { adminIds, entries } = this.#options;
+    // Otherwise a leaked key could lift its own block, or mint another identity.
+    if (entries.isBlocked(id)) return undefined;
     if (allowed.includes('admin')) {
       if (adminIds.has(id)) return { as: 'admin', via: 'config' };
       if (entries.isAdmin(id)) return { as: 'admin', via: 'entries' };

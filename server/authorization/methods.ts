@@ -99,6 +99,8 @@ const services: Readonly<Record<string, Rules>> = {
     SuggestPolicies: operators,
     CheckPolicies: operators,
     GetPolicyStatus: operators,
+    BlockIdentity: operators,
+    UnblockIdentity: operators,
     CheckNamespace: operators,
   },
   'sigil.server.v1.Registrar': {

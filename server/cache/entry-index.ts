@@ -32,7 +32,14 @@ export class EntryIndex {
   readonly #aliases = new Map<string, Entries>();
   readonly #bySpiffeId = new EntryGroups<SpiffeId>();
   readonly #byFederation = new EntryGroups<TrustDomain>();
-  readonly #authorized = new AuthorizedEntries(this);
+  #blocked: ReadonlySet<string> = new Set();
+  readonly #authorized = new AuthorizedEntries({
+    rootsAbove: (below) => this.rootsAbove(below),
+    walk: (agentId, nodeSelectors) => {
+      const { entries, aliases } = this.walk(agentId, nodeSelectors);
+      return { entries: entries.filter(({ spiffeId }) => !this.isBlocked(spiffeId)), aliases };
+    },
+  });
   readonly #listeners: Listener[] = [];
 
   constructor(trustDomain: TrustDomain) {
@@ -79,6 +86,20 @@ export class EntryIndex {
     this.#noteChange(entry, undefined);
   }
 
+  /** Withholds the entries of these SPIFFE IDs from all agents, which then drop their SVIDs. */
+  setBlocked(ids: ReadonlySet<string>): void {
+    this.#blocked = ids;
+    this.#authorized.invalidateAll();
+  }
+
+  isBlocked(spiffeId: SpiffeId): boolean {
+    return this.#blocked.has(spiffeId);
+  }
+
+  withSpiffeId(spiffeId: SpiffeId): Iterable<RegistrationEntry> {
+    return this.#bySpiffeId.of(spiffeId);
+  }
+
   #remove(entry: RegistrationEntry): void {
     const { id } = entry;
     this.#byId.delete(id);
@@ -98,7 +119,7 @@ export class EntryIndex {
     return this.#authorized.of(agentId, nodeSelectors);
   }
 
-  /** Finds the entries an agent may serve. */
+  /** Finds the entries below an agent, including those of blocked SPIFFE IDs. */
   walk(agentId: SpiffeId, nodeSelectors: readonly Selector[]): Walked {
     const entries: RegistrationEntry[] = [];
     const visited = new Set<SpiffeId>();

@@ -58,6 +58,8 @@ export const guide: Guide = {
     console: '-socketPath /run/sigil/console/api.sock',
     'webhook run':
       '-trustDomain example.org -proxyImage "$ENVOY_IMAGE" -redirectImage "$AGENT_IMAGE"',
+    'mesh block': '-spiffeID spiffe://example.org/ns/shop/sa/web',
+    'mesh unblock': '-spiffeID spiffe://example.org/ns/shop/sa/web',
     'mesh check': '-namespace shop',
     'mesh status': '-namespace shop',
     'mesh connections': '-namespace shop -workloads',

@@ -21,7 +21,7 @@ export const collections = {
 
 export type ResourceKind = (typeof resourceKinds)[number];
 export type Kind = keyof typeof collections;
-/** Policies reach the view only from manifests. Those of an API server have a watch of their own. */
+/** Policies reach the view only from manifests, a ClusterMeshPolicy as one without a namespace. Those of an API server have a watch of their own. */
 export type ViewKind = Kind | 'MeshPolicy';
 
 function custom(plural: string) {

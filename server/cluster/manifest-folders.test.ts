@@ -22,9 +22,10 @@ spec: { serviceAccount: report, agent: 'spiffe://zeta.test/vm', selectors: ['uni
 function folderOf(isKubernetes = false) {
   const folder = temporaryFolder();
   const objects = new Map<string, KubeObject>();
+  const clock = new FakeClock();
   const manifests = new ManifestFolders({
     ...{ folders: [folder], cluster: 'shop', trustDomain: 'zeta.test', version: '1', isKubernetes },
-    ...{ clock: new FakeClock(), log },
+    ...{ clock, log },
   });
   const poll = () =>
     manifests.poll((kind, key, object) => {
@@ -43,7 +44,7 @@ function folderOf(isKubernetes = false) {
     await poll();
     return [...objects.keys()].filter((key) => !key.startsWith('Node ')).sort();
   };
-  return { manifests, objects, poll, put, write };
+  return { manifests, clock, objects, poll, put, write };
 }
 
 test('ManifestFolders follows files that are added, changed and removed, also in subfolders', async () => {
@@ -80,7 +81,10 @@ test('ManifestFolders does not take a file that an editor has only emptied for a
 
 for (const [content, reason] of [
   ['kind: MeshPolicy\nspec: [\n', /bad\.yaml:3: Flow sequence/],
-  [policy('b').replace('MeshPolicy', 'MeshPolicies'), /bad\.yaml:1: kind: must be MeshPolicy or/],
+  [
+    policy('b').replace('MeshPolicy', 'MeshPolicies'),
+    /bad\.yaml:1: kind: must be MeshPolicy, ClusterMeshPolicy or/,
+  ],
   [policy('b').replace('sigil.dev', 'sigil.io'), /apiVersion: must be sigil.dev\/v1alpha1/],
   [policy('b').replace('kind', 'Kind'), /kind: is required/],
   [policy('b').replace('spec', 'Spec'), /spec: is required/],
@@ -140,4 +144,21 @@ test('ManifestFolders has unread changes until it has applied or refused the pre
     assert.equal(/a\.yaml:1: .*rulez/.test(manifests.failure ?? ''), content.includes('rulez'));
   }
   assert.equal(await manifests.hasUnreadChanges(), false);
+});
+
+test('ManifestFolders reads a ClusterMeshPolicy without a namespace, and refuses a misspelt one', async () => {
+  const { manifests, write } = folderOf();
+  const text = policy('a', ', namespaceSelector: {}').replace('MeshPolicy', 'ClusterMeshPolicy');
+  assert.deepEqual(await write('a.yaml', text), ['MeshPolicy a']);
+  await write('a.yaml', text.replace(', namespaceSelector: {}', ''));
+  assert.match(manifests.failure ?? '', /a\.yaml:1: spec\.namespaceSelector: /);
+});
+
+test('ManifestFolders keeps the policies of an emptied file for 15 s, while a command writes it', async () => {
+  const { clock, objects, poll, write } = folderOf();
+  await write('a.yaml', policy('a'));
+  assert.deepEqual(await write('a.yaml', ''), ['MeshPolicy shop/a']);
+  await clock.advance(15_000);
+  await poll();
+  assert.equal(objects.size, 0);
 });

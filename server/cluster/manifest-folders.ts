@@ -18,6 +18,7 @@ interface ManifestFoldersOptions extends ManifestContext {
 interface ManifestFile {
   readonly path: string;
   readonly modifiedMs: number;
+  readonly isEmpty: boolean;
   /** Differs after any change to the file. */
   readonly stamp: string;
 }
@@ -36,6 +37,7 @@ export class ManifestFolders {
   readonly #options: ManifestFoldersOptions;
   #objects: ReturnType<typeof objectsOfManifests> = new Map();
   #listed: readonly ManifestFile[] | undefined;
+  #unchangedSinceMs = 0;
   /** The files that were last applied or refused. */
   #loaded: readonly ManifestFile[] | undefined;
 
@@ -55,13 +57,19 @@ export class ManifestFolders {
 
   /** Reads the files if they have changed, and passes on the differences. */
   async poll(onObject: OnObject): Promise<void> {
-    const { log } = this.#options;
+    const { clock, log } = this.#options;
     try {
       const files = await this.#list();
       // A file that changed since the last poll may be half written.
       const isSettled = isDeepStrictEqual(files, this.#listed);
       this.#listed = files;
+      if (!isSettled) this.#unchangedSinceMs = clock.monotonic();
       if (!isSettled || isDeepStrictEqual(files, this.#loaded)) return;
+      // A shell empties the file of `mesh policy suggest >FILE` first. The command must still find that file's policies.
+      const isEmptied = ({ path, isEmpty }: ManifestFile) =>
+        isEmpty && this.#loaded?.some((one) => one.path === path && !one.isEmpty);
+      if (files.some(isEmptied) && clock.monotonic() - this.#unchangedSinceMs < emptiedGraceMs)
+        return;
       const manifests: Manifest[] = [];
       for (const file of files) manifests.push(...(await readManifests(file)));
       this.#replace(objectsOfManifests(manifests, this.#options), onObject);
@@ -113,7 +121,7 @@ async function listFiles(folder: string): Promise<ManifestFile[]> {
   return Promise.all(
     paths.sort().map(async (path) => {
       const { mtimeMs, ctimeMs, ino, size } = await stat(path);
-      return { path, modifiedMs: mtimeMs, stamp: `${ino} ${size} ${ctimeMs}` };
+      return { path, modifiedMs: mtimeMs, isEmpty: size === 0, stamp: `${ino} ${size} ${ctimeMs}` };
     }),
   );
 }
@@ -136,3 +144,4 @@ async function readManifests({ path, modifiedMs }: ManifestFile): Promise<Manife
 }
 
 const pollMs = 200;
+const emptiedGraceMs = 15_000;

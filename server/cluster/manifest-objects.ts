@@ -67,14 +67,15 @@ function objectsOf(document: unknown, modifiedMs: number, context: ManifestConte
   if (kind.endsWith('List') && Array.isArray(items))
     return items.flatMap((item) => objectsOf(item, modifiedMs, context));
   // A mistyped policy must not be skipped: its pods would stay open.
-  if (!String(apiVersion).startsWith(policyGroup) && !/^mesh(polic|workload)/i.test(kind))
+  if (!String(apiVersion).startsWith(policyGroup) && !/^(cluster)?mesh(polic|workload)/i.test(kind))
     return [];
   if (apiVersion !== policyApiVersion) refuse(`apiVersion: must be ${policyApiVersion}`);
   const metadata = { namespace: context.cluster, ...(isJsonObject(given) && given) };
   if (kind === 'MeshWorkload')
     return workloadObjects(parseWorkload({ ...document, metadata }), modifiedMs, context);
-  if (kind !== 'MeshPolicy') refuse('kind: must be MeshPolicy or MeshWorkload');
-  if (context.isKubernetes) refuse('kind: apply a MeshPolicy of this cluster with kubectl');
+  if (kind !== 'MeshPolicy' && kind !== 'ClusterMeshPolicy')
+    refuse('kind: must be MeshPolicy, ClusterMeshPolicy or MeshWorkload');
+  if (context.isKubernetes) refuse(`kind: apply a ${kind} of this cluster with kubectl`);
   const { name, namespace } = metadata as Record<string, unknown>;
   if (typeof name !== 'string' || !/^[-a-z\d.]{1,253}$/.test(name))
     refuse('metadata.name: must be lower-case letters, digits, dashes and dots');
@@ -82,7 +83,7 @@ function objectsOf(document: unknown, modifiedMs: number, context: ManifestConte
     refuse('metadata.namespace: must be the name of a namespace');
   const { spec } = document;
   if (!isJsonObject(spec)) refuse('spec: is required');
-  const policy = { metadata: { name, namespace, uid: '' }, spec };
+  const policy = { metadata: { name, ...(kind === 'MeshPolicy' && { namespace }), uid: '' }, spec };
   // Refuse it as an API server would. The error ends with what the policy would do if it were applied.
   const [error] = readPolicy(policy).errors;
   if (error !== undefined) refuse(error.slice(0, error.lastIndexOf(';')));

@@ -25,7 +25,9 @@ export function withoutApiServer(
       return Promise.resolve({});
     },
     mergePatch(path, body) {
-      const name = path.replace(/.*\/namespaces\/([^/]+)\/meshpolicies(\/[^/]+).*/, '$1$2');
+      const name = path
+        .replace(/.*\/namespaces\/([^/]+)\/meshpolicies(\/[^/]+).*/, '$1$2')
+        .replace(/.*\/clustermeshpolicies(\/[^/]+).*/, 'ClusterMeshPolicy$1');
       const status = ((body as Written).status?.conditions ?? [])
         .map(({ type, status, message }) => `${type}=${status}${message && ` (${message})`}`)
         .join(', ');

@@ -9,7 +9,8 @@ import { repeat } from '../../common/lifecycle/repeat.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import type { Metrics } from '../../common/telemetry/metrics.ts';
-import { staleKey } from '../../mesh/destinations/table.ts';
+import { blockedKey, staleKey } from '../../mesh/destinations/table.ts';
+import { clusterPoliciesPath, meshPoliciesPath } from '../../mesh/policy/resource.ts';
 import type { ObservationStore } from '../datastore/observation-store.ts';
 import type { ClusterRegistrar } from '../registrar/cluster-registrar.ts';
 import type { ManifestFolders } from '../cluster/manifest-folders.ts';
@@ -80,7 +81,7 @@ export class ClusterMesh {
   socketBalancer: string | undefined;
   readonly #options: ClusterMeshOptions;
   readonly #alarm: Alarm;
-  readonly #policyWatch: PolicyWatch;
+  readonly #policyWatches: readonly PolicyWatch[];
   readonly #denials: Denials;
   readonly #statuses: StatusWriter;
 
@@ -107,16 +108,20 @@ export class ClusterMesh {
     this.callers = new CallerIndex(registrar, this.objects.pods);
     this.policies = new PolicySet(this.callers);
     this.#statuses = new StatusWriter(this, registrar.client, clock);
-    this.#policyWatch = new PolicyWatch({
-      client: registrar.client,
-      clock,
-      log,
-      onObject: (key, object) => {
-        this.policies.set(key, object);
-        this.#alarm.ring();
-      },
-      onState: () => this.#alarm.ring(),
-    });
+    this.#policyWatches = [meshPoliciesPath(''), clusterPoliciesPath].map(
+      (path) =>
+        new PolicyWatch({
+          client: registrar.client,
+          path,
+          clock,
+          log,
+          onObject: (key, object) => {
+            this.policies.set(key, object);
+            this.#alarm.ring();
+          },
+          onState: () => this.#alarm.ring(),
+        }),
+    );
     for (const key of settings.services.keys())
       this.objects.set('Service', key, findPlaceholder(settings, key));
     registrar.view.subscribe({
@@ -126,6 +131,11 @@ export class ClusterMesh {
           this.objects.set(kind, key, object ?? findPlaceholder(settings, key));
         else this.objects.set(kind, key, object);
         if (kind === 'ServiceAccount') this.callers.setAccount(key, object !== undefined);
+        if (
+          kind === 'Namespace' &&
+          this.callers.setNamespace(key, object && { ...object.metadata.labels })
+        )
+          this.policies.namespaceChanged(key);
         if (kind === 'Pod') this.policies.podChanged(key);
         this.#alarm.ring();
       },
@@ -165,6 +175,15 @@ export class ClusterMesh {
     );
   }
 
+  /** Replaces the blocked SPIFFE IDs. They reach the agents at once, also while the cluster cannot be read. */
+  setBlocked(ids: ReadonlySet<string>): void {
+    const { table } = this.builder;
+    this.callers.blocked = ids;
+    this.policies.invalidateAll();
+    if (table.version !== '') table.change([this.#blockedRow()]);
+    this.#alarm.ring();
+  }
+
   isServed(node: string): boolean {
     return this.watches.has(this.objects.nodeUids.get(node) ?? '');
   }
@@ -182,7 +201,7 @@ export class ClusterMesh {
     const { table } = this.builder;
     try {
       await this.#options.registrar.currentState();
-      if (this.isKubernetes) this.#policyWatch.checkComplete();
+      if (this.isKubernetes) for (const watch of this.#policyWatches) watch.checkComplete();
     } catch (error) {
       // Agents must not mistake a missing policy row for the absence of policies.
       if (table.version !== '') table.change([{ key: staleKey, is_stale: true }]);
@@ -190,13 +209,14 @@ export class ClusterMesh {
     }
     this.builder.refresh(this.#options.clock.monotonic(), [
       ...this.policies.refresh(),
-      ...(this.#policyWatch.isCatchingUp ? [] : [{ key: staleKey }]),
+      ...(table.version === '' ? [this.#blockedRow()] : []),
+      ...(this.#policyWatches.some((watch) => watch.isCatchingUp) ? [] : [{ key: staleKey }]),
     ]);
   }
 
   /** Like `refresh`, but first makes sure that the API server still answers. Call it before an agent's table is replaced. */
   async confirm(signal: AbortSignal): Promise<void> {
-    await this.#policyWatch.confirm(signal);
+    await Promise.all(this.#policyWatches.map((watch) => watch.confirm(signal)));
     await this.refresh();
   }
 
@@ -218,7 +238,10 @@ export class ClusterMesh {
     };
     await Promise.all([
       ...(this.isKubernetes
-        ? [this.#policyWatch.run(signal), this.#followNodes(events, signal)]
+        ? [
+            ...this.#policyWatches.map((watch) => watch.run(signal)),
+            this.#followNodes(events, signal),
+          ]
         : []),
       this.#keepTrying('Failed to store mesh observations', signal, async () => {
         await this.observations.sync('due');
@@ -242,6 +265,10 @@ export class ClusterMesh {
         await events.post([...meshStatuses, ...this.#denials.takeNotices()], signal);
       }),
     ]);
+  }
+
+  #blockedRow() {
+    return { key: blockedKey, blocked_ids: [...this.callers.blocked].sort() };
   }
 
   /** Keeps `socketBalancer` current, and replaces the pods that missed the CNI plugin. */

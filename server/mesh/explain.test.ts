@@ -360,7 +360,7 @@ test("each pod that does not match its namespace's mode is listed, counted and g
     ]);
     assert.equal(metrics.value('mesh_pods prod InMesh'), 2);
     const { out } = await run('mesh status $SOCKET');
-    assert.match(out, /strict-1: OtherMode: .*\n {2}accepts plain clients on ports 9090\n/);
+    assert.match(out, /strict-1: OtherMode: .*\n {2}accepts plaintext clients on ports 9090\n/);
     assert.match(out, /Pods: 7. With a sidecar: 5./);
   }));
 

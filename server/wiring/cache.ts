@@ -7,6 +7,7 @@ import { EnrolledClusters } from '../enrollment/clusters.ts';
 import { CredentialBindings } from '../enrollment/credential-binding.ts';
 import type { Feature } from './feature.ts';
 import { agentMirror, type AgentIndex } from '../cache/agent-index.ts';
+import { BlockIndex } from '../cache/block-index.ts';
 import { ChangeFollower } from '../cache/change-follower.ts';
 import { DatastoreContact } from '../cache/datastore-contact.ts';
 import { EntryIndex } from '../cache/entry-index.ts';
@@ -22,6 +23,7 @@ export interface ServerCache extends Feature {
   readonly entries: EntryIndex;
   readonly agents: AgentIndex;
   readonly profiles: ProfileIndex;
+  readonly blocks: BlockIndex;
   /** The clusters whose agents enroll by a profile; the node attestor adds them. */
   readonly clusters: EnrolledClusters;
   /** What each agent's credential is bound to, and whether that is still in force. */
@@ -68,12 +70,18 @@ export async function openCache(context: ServerContext): Promise<ServerCache> {
       return agent !== undefined && bindings.mustReattest(agent);
     },
   });
+  const blocks = new BlockIndex(store.blocks);
+  blocks.follow((ids) => {
+    entries.setBlocked(ids);
+    watches.entryObserver.read(undefined);
+  });
   const bundleMirror = notifying(trustDomainMirror(bundles, store.bundles), notifyListeners);
   const contact = new DatastoreContact({ clock, log, metrics });
   const follower = new ChangeFollower({
     changes: store.changes,
     mirrors: {
-      // Profiles first: otherwise the agents of a new version look outdated for a moment.
+      block: blocks,
+      // Profiles before agents: otherwise the agents of a new version look outdated for a moment.
       enrollment: observed(profileMirror(profiles, store.enrollment), watches.profileObserver),
       entry: observed(entryMirror(entries, store.entries), watches.entryObserver),
       agent: observed(agentMirror(agents, store.agents), watches.agentObserver),
@@ -91,6 +99,7 @@ export async function openCache(context: ServerContext): Promise<ServerCache> {
   return {
     ...mirrored,
     profiles,
+    blocks,
     clusters,
     bindings,
     federationListeners,

@@ -1,5 +1,6 @@
 import type { Call } from '../../common/rpc/contract.ts';
 import { meshAgentMethods } from '../api/mesh/agent-methods.ts';
+import { meshBlockMethods } from '../api/mesh/block-methods.ts';
 import { meshOperatorMethods } from '../api/mesh/operator-methods.ts';
 import { meshPolicyMethods } from '../api/mesh/policy-methods.ts';
 import { callerIdOf } from '../authorization/caller.ts';
@@ -17,11 +18,13 @@ import type { Feature } from './feature.ts';
  */
 export function startMesh(
   context: ServerContext,
-  { entries, store: { observations: store } }: ServerCache,
+  cache: ServerCache,
   { agents }: AttestationFeature,
   { registrars }: RegistrarFeature,
 ): Feature & { readonly meshes: readonly ClusterMesh[] } {
-  const { clock, config, lifecycle, version } = context;
+  const { audit, clock, config, lifecycle, version } = context;
+  const { blocks, entries } = cache;
+  const store = cache.store.observations;
   const metrics = createMeshMetrics(context.metrics);
   const meshes = registrars.flatMap((registrar) => {
     const settings = config.registration.find(({ name }) => name === registrar.name)?.mesh;
@@ -30,6 +33,7 @@ export function startMesh(
       ? []
       : new ClusterMesh({ registrar, settings, store, version, clock, log, metrics });
   });
+  for (const mesh of meshes) blocks.follow((ids) => mesh.setBlocked(ids));
   const selectorsOf = (call: Call) => agents.selectorsOf(callerIdOf(call));
   const entriesOf = (call: Call) => entries.walk(callerIdOf(call), selectorsOf(call)).entries;
   return {
@@ -38,6 +42,7 @@ export function startMesh(
       ...meshAgentMethods(meshes, selectorsOf, clock, entriesOf),
       ...meshOperatorMethods(meshes),
       ...meshPolicyMethods(meshes),
+      ...meshBlockMethods({ ...cache, meshes, config, audit, clock }),
     ],
     pruning: meshes.map(({ observations }) => ({
       name: 'mesh observations',

@@ -9,7 +9,7 @@ import type { Feature } from './feature.ts';
 /** Signs SVIDs for workloads, and CAs for downstream servers. */
 export function startSvids(
   { audit, clock, config }: ServerContext,
-  { bundles }: ServerCache,
+  { bundles, entries }: ServerCache,
   { ca, signer }: AuthorityFeature,
   { authorizedFor }: RegistrationFeature,
 ): Feature {
@@ -23,6 +23,7 @@ export function startSvids(
         ? (request) => signJwtSvid(ca, { ...request, ...issuer }, clock)
         : undefined,
       authorizedFor,
+      isBlocked: (id) => entries.isBlocked(id),
       defaultTtlMs: config.x509SvidTtlMs,
       defaultJwtTtlMs: config.jwtSvidTtlMs,
       caTtlMs: config.ca.ttlMs,

@@ -1,6 +1,8 @@
 import type { TestContext } from 'node:test';
+import { meshBlockMethods } from '../../server/api/mesh/block-methods.ts';
 import { meshOperatorMethods } from '../../server/api/mesh/operator-methods.ts';
 import { meshPolicyMethods } from '../../server/api/mesh/policy-methods.ts';
+import { BlockIndex } from '../../server/cache/block-index.ts';
 import { meshCommands } from '../../server/cli/mesh/mesh-commands.ts';
 import type { ClusterMesh } from '../../server/mesh/cluster-mesh.ts';
 import type { ReportedTotal } from '../../server/mesh/report/connection-log.ts';
@@ -64,10 +66,18 @@ export async function withReportingShop(
   );
   mesh.watches.set('uid-n1', new AbortController());
   await clock.advance(4_000);
+  const blocks = new BlockIndex(world.store.blocks);
+  blocks.follow((ids) => mesh.setBlocked(ids));
+  const blockMethods = meshBlockMethods({
+    ...{ meshes: [mesh], store: world.store, blocks, clock, audit: { add() {} } },
+    entries: { withSpiffeId: () => [] },
+    follower: { catchUp: () => blocks.reload() },
+    config: { trustDomain: mesh.trustDomain, x509SvidTtlMs: 3_600_000, jwtSvidTtlMs: 300_000 },
+  });
   const withCli = (server: ClusterMesh, useCli: UseCli) =>
     withCliFixture(
       meshCommands,
-      [...meshOperatorMethods([server]), ...meshPolicyMethods([server])],
+      [...meshOperatorMethods([server]), ...meshPolicyMethods([server]), ...blockMethods],
       useCli,
     );
   const report: Shop['report'] = async (...totals) => {

@@ -51,7 +51,7 @@ export function meshOperatorMethods(meshes: readonly ClusterMesh[]): readonly Se
           : [service, ...objects.podsOf(service), ...mesh.builder.workloadsOf(service)];
       const { seen, ...caveats } = seenBetween(mesh, callers, called, mesh.clock.now());
       return {
-        verdicts: explainWithPolicies(mesh, callers[0], withSeenPorts(called[0], seen)),
+        verdicts: explainWithPolicies(mesh, callers[0], withSeenPorts(mesh, called[0], seen)),
         seen: withVerdicts(mesh, seen),
         ...caveats,
       };
@@ -64,10 +64,18 @@ export function meshOperatorMethods(meshes: readonly ClusterMesh[]): readonly Se
   ];
 }
 
-/** A MeshWorkload need not declare its ports, so those that were called count too. */
-function withSeenPorts(to: Pod | Service, seen: readonly Connection[]): Pod | Service {
+/** A MeshWorkload need not declare its ports, so those that anybody has called count too. */
+function withSeenPorts(
+  mesh: ClusterMesh,
+  to: Pod | Service,
+  seen: readonly Connection[],
+): Pod | Service {
   if (to.kind === 'service' || !to.isExternal) return to;
-  const ports = new Set([...to.ports, ...seen].map(({ port }) => port));
+  const accepted = workloadConnections(
+    mesh,
+    (one) => one.to.workload === to.workload && one.outcome === 'mtls',
+  );
+  const ports = new Set([...to.ports, ...seen, ...accepted].map(({ port }) => port));
   return { ...to, ports: [...ports].map((port) => ({ name: '', port })) };
 }
 

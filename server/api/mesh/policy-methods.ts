@@ -6,9 +6,8 @@ import { meshService } from '../../../common/rpc/services/server-mesh.ts';
 import { policyApiVersion, readPolicy, type MeshPolicy } from '../../../mesh/policy/resource.ts';
 import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
 import { namespaceGaps, watchedSinceMs } from '../../mesh/observations/coverage.ts';
-import { checkPolicies } from '../../mesh/policy/check-policies.ts';
+import { checkDrafts } from '../../mesh/policy/check-drafts.ts';
 import { enforcementReport } from '../../mesh/policy/enforcement-report.ts';
-import { resolvePolicy } from '../../mesh/policy/policy-set.ts';
 import { suggestPolicies } from '../../mesh/policy/suggest.ts';
 import { checkNamespaceExists, chooseMesh, meshNamed } from './choose-mesh.ts';
 
@@ -27,12 +26,12 @@ export function meshPolicyMethods(meshes: readonly ClusterMesh[]): readonly Serv
     serveUnary(meshService.GetPolicyStatus, ({ cluster, namespace }) =>
       enforcementReport(meshNamed(meshes, cluster), namespace),
     ),
-    serveUnary(meshService.SuggestPolicies, async (request) => {
+    serveUnary(meshService.SuggestPolicies, async (request, { signal }) => {
       const { mesh, sinceMs } = await prepare(request);
-      const { namespace } = request;
+      const { namespace, keep_published_ports: keepsPublishedPorts } = request;
       checkNamespaceExists(mesh, namespace);
       return {
-        documents: suggestPolicies(mesh, namespace, sinceMs),
+        documents: await suggestPolicies(mesh, { namespace, sinceMs, keepsPublishedPorts, signal }),
         coverage: coverageOf(mesh, namespace, sinceMs),
       };
     }),
@@ -41,24 +40,14 @@ export function meshPolicyMethods(meshes: readonly ClusterMesh[]): readonly Serv
       const drafts = request.policies.map((json, index) =>
         parseDraft(json, index, request.namespace),
       );
-      const checks = [...Map.groupBy(drafts, ({ namespace }) => namespace)].map(
-        ([namespace, group]) => {
-          checkNamespaceExists(mesh, namespace);
-          // Keep the last of two policies with the same name, as kubectl would.
-          const distinct = [
-            ...new Map(
-              group.map((draft) => [draft.name, resolvePolicy(draft, mesh.callers)]),
-            ).values(),
-          ];
-          return { namespace, ...checkPolicies(mesh, namespace, distinct, sinceMs) };
-        },
-      );
-      const cutOff = checks.flatMap((check) => check.cutOff);
+      for (const { namespace } of drafts)
+        if (namespace !== '') checkNamespaceExists(mesh, namespace);
+      const { namespaces, cutOff, warnings } = checkDrafts(mesh, drafts, sinceMs);
       return {
         cut_off: cutOff.slice(0, maxListed),
         cut_off_total: cutOff.length,
-        warnings: checks.flatMap(({ warnings }) => warnings),
-        coverage: checks.map(({ namespace }) => coverageOf(mesh, namespace, sinceMs)),
+        warnings: warnings.slice(0, maxListed),
+        coverage: namespaces.map((namespace) => coverageOf(mesh, namespace, sinceMs)),
       };
     }),
   ];
@@ -84,9 +73,13 @@ function parseDraft(json: string, index: number, defaultNamespace: string): Mesh
         error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; '),
       );
     const { name, namespace = defaultNamespace } = data.metadata;
-    if (namespace === '')
+    const isClusterWide = data.kind === 'ClusterMeshPolicy';
+    if (namespace === '' && !isClusterWide)
       throw new Error('metadata.namespace: must be set, or given by -namespace');
-    const policy = readPolicy({ metadata: { name, namespace, uid: '' }, spec: data.spec });
+    const policy = readPolicy({
+      metadata: { name, ...(!isClusterWide && { namespace }), uid: '' },
+      spec: data.spec,
+    });
     if (policy.errors.length > 0) throw new Error(policy.errors.join('. '));
     return policy;
   } catch (cause) {
@@ -96,6 +89,7 @@ function parseDraft(json: string, index: number, defaultNamespace: string): Mesh
 
 const draftSchema = z.object({
   apiVersion: z.literal(policyApiVersion),
+  kind: z.string().optional(),
   metadata: z.object({ name: z.string().min(1), namespace: z.string().optional() }),
   spec: z.record(z.string(), z.unknown()),
 });

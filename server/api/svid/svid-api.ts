@@ -46,6 +46,7 @@ interface SvidApiOptions extends WorkloadSvidsOptions {
   readonly defaultJwtTtlMs: number;
   readonly caTtlMs: number;
   readonly ownRoots: () => readonly Uint8Array[];
+  readonly isBlocked: (id: SpiffeId) => boolean;
   readonly audit: AuditLog;
 }
 
@@ -70,6 +71,7 @@ function x509Methods(options: SvidApiOptions): readonly ServedMethod[] {
     serveUnary(svidService.MintX509SVID, async ({ csr, ttl }, call) => {
       const request = await mintRequestOf(csr, trustDomain);
       audit.add(call, { spiffe_id: request.spiffeId, ttl });
+      checkNotBlocked(options, request.spiffeId);
       const ttlMs = ttl > 0 ? ttl * 1000 : options.defaultTtlMs;
       return { svid: x509SvidMessage(await signer.signX509Svid({ ...request, ttlMs })) };
     }),
@@ -101,10 +103,17 @@ function jwtMethods(options: SvidApiOptions): readonly ServedMethod[] {
         checkWorkload(trustDomain, parsed),
       );
       audit.add(call, { spiffe_id: spiffeId, audience: audience.join(','), ttl });
+      checkNotBlocked(options, spiffeId);
       const ttlMs = ttl > 0 ? ttl * 1000 : options.defaultJwtTtlMs;
       return { svid: await signJwt(options, { spiffeId, audience, ttlMs, includeJti: false }) };
     }),
   ];
+}
+
+/** Only minting needs this check: no agent is authorized for the entries of a blocked ID. */
+function checkNotBlocked({ isBlocked }: SvidApiOptions, id: SpiffeId): void {
+  if (isBlocked(id))
+    throw new SpiffeError('PERMISSION_DENIED', `${id} is blocked; "mesh unblock" lifts that`);
 }
 
 async function signJwt(

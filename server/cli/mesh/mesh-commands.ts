@@ -13,6 +13,7 @@ import { withProgress } from '../../../common/cli/progress.ts';
 import { systemClock } from '../../../common/clock/clock.ts';
 import { meshService, type MeshConnection } from '../../../common/rpc/services/server-mesh.ts';
 import { adminFlags } from '../shared/admin-connection.ts';
+import { meshBlockCommands } from './mesh-block-commands.ts';
 import { requireFlags, warnOfUnknownNamespace, withMesh } from './mesh-connection.ts';
 import { meshPolicyCommands } from './mesh-policy-commands.ts';
 import { connectionsText, findingsText, statusText, verdictsText } from './mesh-text.ts';
@@ -144,7 +145,15 @@ const check = defineCommand({
   },
 });
 
-export const meshCommands = [check, connections, explain, ...meshPolicyCommands, prove, status];
+export const meshCommands = [
+  ...meshBlockCommands,
+  check,
+  connections,
+  explain,
+  ...meshPolicyCommands,
+  prove,
+  status,
+];
 
 function explainCall(flags: FlagValues<typeof callFlags>, io: CliIo) {
   requireFlags({ from: flags.from, to: flags.to });

@@ -20,10 +20,20 @@ const commonFlags = {
 
 const suggest = defineCommand({
   path: ['mesh', 'policy', 'suggest'],
-  summary: 'Prints policies that allow the mTLS calls that were seen in a namespace',
-  flags: { ...commonFlags, namespace: stringFlag('The namespace whose pods are called') },
+  summary: "Prints a namespace's policies, with rules added for the mTLS calls that were seen",
+  flags: {
+    ...commonFlags,
+    namespace: stringFlag('The namespace whose pods are called'),
+    keepPublishedPorts: booleanFlag(
+      "In a Compose project, also allow the host's calls to published ports",
+    ),
+  },
   run: async (flags, io) => {
-    const request = { ...flags, window_ms: windowOf(flags.since) };
+    const request = {
+      ...flags,
+      window_ms: windowOf(flags.since),
+      keep_published_ports: flags.keepPublishedPorts,
+    };
     const answer = await withMesh(flags, io, (client) =>
       client.call(meshService.SuggestPolicies, request),
     );
@@ -42,7 +52,7 @@ const check = defineCommand({
   summary: 'Lists the observed calls that policies would deny, and fails if there are any',
   flags: {
     ...commonFlags,
-    f: stringFlag('A YAML or JSON file with MeshPolicy objects; - is standard input'),
+    f: stringFlag('A YAML or JSON file with policies of either kind; - is standard input'),
     namespace: stringFlag('The namespace of policies that name none'),
     failOnGaps: booleanFlag('Also fail if calls may be missing from the observations'),
   },
@@ -101,7 +111,7 @@ function coverageLines(all: readonly ObservationCoverage[]): string[] {
   ]);
 }
 
-/** Returns each MeshPolicy of a file as JSON. Objects of other kinds are skipped, so a whole rendered chart can be checked. */
+/** Returns each policy of a file as JSON. Objects of other kinds are skipped, so a whole rendered chart can be checked. */
 async function parsePolicies(text: string, source: string): Promise<string[]> {
   const { parseAllDocuments } = await import('yaml');
   const objects = parseAllDocuments(text, { merge: true }).flatMap((document): unknown[] => {
@@ -113,7 +123,12 @@ async function parsePolicies(text: string, source: string): Promise<string[]> {
       ? (value['items'] as unknown[])
       : [value];
   });
-  const policies = objects.filter((one) => isJsonObject(one) && one['kind'] === 'MeshPolicy');
+  const policies = objects.filter(
+    (one) => isJsonObject(one) && /^(Cluster)?MeshPolicy$/.test(String(one['kind'])),
+  );
   if (policies.length > 0) return policies.map((policy) => JSON.stringify(policy));
-  throw new SpiffeError('INVALID_ARGUMENT', `${source}: has no object of kind MeshPolicy`);
+  throw new SpiffeError(
+    'INVALID_ARGUMENT',
+    `${source}: has no object of kind MeshPolicy or ClusterMeshPolicy`,
+  );
 }

@@ -13,7 +13,7 @@ export function statusText(pods: readonly MeshPod[]): string {
   const lines = pods.map((pod) => {
     const unprotected = pod.unprotected_ports.join(', ');
     const details = [
-      pod.accepts_plain && `accepts plain clients on ${pod.accepts_plain}`,
+      pod.accepts_plain && `accepts plaintext clients on ${pod.accepts_plain}`,
       unprotected && `unprotected, because the mesh covers only TCP: ${unprotected}`,
       pod.hides_client_address
         ? "the application sees its pod's own address in place of each client's"
@@ -25,11 +25,14 @@ export function statusText(pods: readonly MeshPod[]): string {
   });
   const count = (field: 'mode' | 'accepts_plain' | 'unprotected_ports') =>
     pods.filter((pod) => pod[field].length > 0).length;
+  const noun = pods.every(({ workload }) => workload.includes('/MeshWorkload/'))
+    ? 'Workloads'
+    : 'Pods';
   const exposed =
     count('unprotected_ports') === 0
       ? ''
       : ` With unprotected UDP or SCTP ports: ${count('unprotected_ports')}.`;
-  return `${lines.sort().join('')}Pods: ${pods.length}. With a sidecar: ${count('mode')}. Accepting plain clients: ${count('accepts_plain')}.${exposed}\n`;
+  return `${lines.sort().join('')}${noun}: ${pods.length}. With a sidecar: ${count('mode')}. Accepting plaintext clients: ${count('accepts_plain')}.${exposed}\n`;
 }
 
 /** Formats connections. `by` selects whether each end is shown as its pod or as its workload. */
@@ -41,15 +44,14 @@ export function connectionsText(
     [end?.[by], end?.name, end?.spiffe_id].find(Boolean) ?? '(no known pod)';
   const lines = all.map(
     ({ from, to, port, outcome, detail, count, policy, last_seen_ms: lastMs }) => {
-      const last = new Date(lastMs).toISOString().replace(/\.\d+/, '');
       const ids = [from?.spiffe_id, to?.spiffe_id].filter(Boolean).join(' -> ');
       return withDetails(
-        `${nameOf(from)} -> ${nameOf(to)}:${port}: ${outcome}${detail && ` (${detail})`}, count ${count}, last ${last}`,
+        `${nameOf(from)} -> ${nameOf(to)}:${port}: ${outcome}${detail && ` (${detail})`}, count ${count}, last ${timeText(lastMs)}`,
         [outcome === 'mtls' || outcome === 'denied' ? ids : '', policy ? policyLine(policy) : ''],
       );
     },
   );
-  return lines.join('') || 'No connection was reported.\n';
+  return lines.join('') || 'No connection was reported yet. A report takes up to ten seconds.\n';
 }
 
 export function verdictsText(verdicts: readonly CallVerdict[]): string {
@@ -86,7 +88,11 @@ function policyLine({ outcome, message }: CallVerdict['policies'][number]): stri
   return `policy: ${outcome}: ${message}`;
 }
 
-function withDetails(line: string, details: readonly string[]): string {
+export function timeText(ms: number): string {
+  return new Date(ms).toISOString().replace(/\.\d+/, '');
+}
+
+export function withDetails(line: string, details: readonly string[]): string {
   return `${[line, ...details.filter(Boolean)].map(oneLine).join('\n  ')}\n`;
 }
 

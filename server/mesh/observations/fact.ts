@@ -5,6 +5,7 @@
 import { hash } from 'node:crypto';
 import type { Labels } from '../../../common/kube/kube-object.ts';
 import { isPlausible } from '../../../mesh/connections/connection-total.ts';
+import { requestOf } from '../../../mesh/connections/requests.ts';
 import type { SidecarReport } from '../../../mesh/xds/sidecar-report.ts';
 import { isOutbound, type Connection } from '../report/connection-log.ts';
 
@@ -52,7 +53,8 @@ export function subjectOf(fact: Fact): string {
 export function edgeOf(connection: Edge): string {
   const { from, to, port, outcome } = connection;
   const called = stableName(to.workload) || to.name;
-  return [callerNameOf(connection), from.spiffe_id, called, to.spiffe_id, port, outcome].join(' ');
+  const parts = [callerNameOf(connection), from.spiffe_id, called, to.spiffe_id, port, outcome];
+  return `${parts.join(' ')} ${requestOf(connection) ?? ''}`.trimEnd();
 }
 
 /** Returns the name under which a caller's connections are stored. A plaintext client has no identity, so it keeps its own name. */

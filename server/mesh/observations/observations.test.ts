@@ -147,7 +147,7 @@ test("mesh policy suggest reports the observed period, an overflow at the agent,
   withReportingShop(t, async ({ report, run, mesh, clock }) => {
     const suggest = async () => (await run('mesh policy suggest $SOCKET -namespace shop')).out;
     await report(webToOrders());
-    assert.doesNotMatch(await suggest(), /WARNING/);
+    assert.match(await suggest(), /^# Namespace shop was watched .*\n---\n/);
     mesh.watches.clear();
     await clock.advance(180_000);
     assert.match(

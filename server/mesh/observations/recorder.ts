@@ -1,3 +1,4 @@
+import { boundedRequest, requestOf } from '../../../mesh/connections/requests.ts';
 import { isOutbound, type Report } from '../report/connection-log.ts';
 import { sharedName, stableName, type Fact } from './fact.ts';
 import type { ObservationMirror } from './observation-mirror.ts';
@@ -11,7 +12,7 @@ export function recordReport(mirror: ObservationMirror, report: Report, nowMs: n
   const { count, last_seen_ms: lastSeenMs, ...kindOfConnection } = connection;
   // A time in the future would keep the row beyond the retention period.
   const atMs = Math.floor(Math.min(lastSeenMs, nowMs));
-  const fact = { kind: 'connection', ...kindOfConnection } as const;
+  const fact = withBoundedRequest(mirror, { kind: 'connection', ...kindOfConnection });
   const workload = stableName(pod.workload);
   const isStored =
     (added === 0 && isStoredWithCaller(mirror, fact, atMs)) ||
@@ -41,10 +42,28 @@ export function recordHeartbeat(mirror: ObservationMirror, node: string, nowMs: 
   mirror.note({ kind: 'node', node }, { atMs });
 }
 
+type ConnectionFact = Extract<Fact, { kind: 'connection' }>;
+
+/** Each agent bounds the requests of a caller only for its own pods, and only until it restarts. */
+function withBoundedRequest(mirror: ObservationMirror, fact: ConnectionFact): ConnectionFact {
+  const request = requestOf(fact);
+  if (request === undefined) return fact;
+  const known = mirror
+    .inLaneOf(fact)
+    .flatMap((row) =>
+      row.kind === 'connection' &&
+      row.from.spiffe_id === fact.from.spiffe_id &&
+      row.port === fact.port
+        ? row.detail
+        : [],
+    );
+  return { ...fact, detail: boundedRequest(request, new Set(known)) };
+}
+
 /** Returns true if an unnamed caller's connection is already stored. An agent resends its totals to each new server, which cannot name a deleted pod. */
 function isStoredWithCaller(
   mirror: ObservationMirror,
-  fact: Extract<Fact, { kind: 'connection' }>,
+  fact: ConnectionFact,
   atMs: number,
 ): boolean {
   const { from, port } = fact;
@@ -56,6 +75,7 @@ function isStoredWithCaller(
         row.kind === 'connection' &&
         row.from.spiffe_id === from.spiffe_id &&
         row.port === port &&
+        requestOf(row) === requestOf(fact) &&
         row.lastMs >= atMs,
     );
 }

@@ -1,5 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
-import { plaintextCaller } from '../../../mesh/policy/decision.ts';
+import type { Labels } from '../../../common/kube/kube-object.ts';
+import {
+  matchesRequirements,
+  requirementsOf,
+  type LabelRequirement,
+} from '../../../common/kube/label-selector.ts';
+import { networkCallerPrefix, plaintextCaller } from '../../../mesh/policy/decision.ts';
 import type { PolicyCaller } from '../../../mesh/policy/resource.ts';
 import type { ClusterRegistrar } from '../../registrar/cluster-registrar.ts';
 import { Groups } from '../../cluster/groups.ts';
@@ -19,14 +25,20 @@ export function referenceOf(caller: PolicyCaller, namespace: string): string {
   if (caller.serviceAccount !== undefined)
     return accountReference(`${caller.namespace ?? namespace}/${caller.serviceAccount}`);
   if (caller.namespace !== undefined) return `namespace ${caller.namespace}`;
-  return caller.spiffeID ?? plaintextCaller;
+  return caller.namespaceSelector ? selectorReference : (caller.spiffeID ?? plaintextCaller);
 }
+
+/** The reference of every caller that is named by the labels of its namespace. */
+const selectorReference = 'the namespaceSelector of a caller';
 
 /** Resolves the callers that policies name to the SPIFFE IDs that they have now. */
 export class CallerIndex {
   /** Called with each reference that may resolve differently than before. */
   onChange: (reference: string) => void = () => undefined;
+  /** The SPIFFE IDs that no policy can allow. */
+  blocked: ReadonlySet<string> = new Set();
   readonly #registration: Registration;
+  readonly #namespaces = new Map<string, Labels>();
   readonly #pods: ReadonlyMap<string, Pod>;
   readonly #accounts = new Set<string>();
   readonly #bySubject = new Map<string, Registered>();
@@ -38,10 +50,30 @@ export class CallerIndex {
     this.#pods = pods;
   }
 
+  /** Stores the labels of a namespace; undefined means that it was deleted. Returns false if nothing changed. */
+  setNamespace(name: string, labels: Labels | undefined): boolean {
+    // An API server adds this label, and a folder of manifests does not.
+    const all = labels && { 'kubernetes.io/metadata.name': name, ...labels };
+    if (isDeepStrictEqual(all, this.#namespaces.get(name))) return false;
+    if (all === undefined) this.#namespaces.delete(name);
+    else this.#namespaces.set(name, all);
+    this.onChange(selectorReference);
+    return true;
+  }
+
+  isSelected(namespace: string, selector: readonly LabelRequirement[]): boolean {
+    const labels = this.#namespaces.get(namespace);
+    return labels !== undefined && matchesRequirements(selector, labels);
+  }
+
+  namespacesMatching(selector: readonly LabelRequirement[]): string[] {
+    return [...this.#namespaces.keys()].filter((name) => this.isSelected(name, selector)).sort();
+  }
+
   setAccount(key: string, exists: boolean): void {
     if (exists === this.#accounts.has(key)) return;
     this.#accounts[exists ? 'add' : 'delete'](key);
-    for (const reference of referencesTo(key)) this.onChange(reference);
+    this.#accountChanged(key);
   }
 
   /** Stores the SPIFFE IDs that registration gives to a subject, `KIND/KEY`. */
@@ -59,6 +91,17 @@ export class CallerIndex {
 
   entryChanged(spiffeId: string): void {
     this.onChange(spiffeId);
+  }
+
+  /** Returns what a caller of a policy in `namespace` stands for in a resolved rule. */
+  callersOf(caller: PolicyCaller, namespace: string): string[] {
+    const { cidrs, namespaceSelector: selector } = caller;
+    if (cidrs !== undefined) return cidrs.map((cidr) => networkCallerPrefix + cidr);
+    const named =
+      selector === undefined
+        ? [caller]
+        : this.namespacesMatching(requirementsOf(selector)).map((name) => ({ namespace: name }));
+    return named.flatMap((one) => this.resolve(referenceOf(one, namespace)));
   }
 
   /** Returns the callers behind a reference. An ID in the local trust domain counts only while an entry has it. */
@@ -90,10 +133,16 @@ export class CallerIndex {
 
   #index(verb: 'add' | 'delete', registered: Registered): void {
     for (const id of registered.ids) this.#byId[verb](id, registered);
-    for (const reference of referencesTo(registered.account)) {
+    for (const reference of referencesTo(registered.account))
       this.#byReference[verb](reference, registered);
+    this.#accountChanged(registered.account);
+  }
+
+  #accountChanged(account: string): void {
+    // A ClusterMeshPolicy has no namespace, so it names an account of the called namespace as `/NAME`.
+    const inAnyNamespace = accountReference(account.slice(account.indexOf('/')));
+    for (const reference of [...referencesTo(account), inAnyNamespace, selectorReference])
       this.onChange(reference);
-    }
   }
 }
 

@@ -1,42 +1,46 @@
-import { hasRequestRules, selectPolicies } from '../../../mesh/policy/decision.ts';
+import { findNetwork, hasRequestRules, selectPolicies } from '../../../mesh/policy/decision.ts';
 import type { Connection } from '../report/connection-log.ts';
-import { observedWorkloads } from './observed-workloads.ts';
-import type { Policy } from './policy-set.ts';
+import { findClosedPorts, observedWorkloads, type ObservedWorkload } from './observed-workloads.ts';
+import { findMistakes } from './policy-mistakes.ts';
+import { policyName, type Policy } from './policy-set.ts';
 import { findAuditGap, withinSizeLimit } from './size-limit.ts';
-import { callerOf, judgeCall, requestOf, type JudgedMesh, type PolicyVerdict } from './verdict.ts';
+import { accessOf, judgeCall, type JudgedMesh, type PolicyVerdict } from './verdict.ts';
 
 interface PolicyCheck {
   /** Observed calls that are not denied today, and would be. */
   readonly cutOff: (Connection & { readonly policy: PolicyVerdict })[];
   readonly warnings: string[];
+  /** The drafts that select a pod with a sidecar. */
+  readonly effective: readonly Policy[];
 }
 
-/** Returns the calls since `sinceMs` that enforcing `drafts` would deny. The drafts replace the namespace's policies of the same names. */
+/**
+ * Returns the calls since `sinceMs` that enforcing `drafts` would deny in a namespace. The drafts replace the policies of
+ * the same kinds and names. The ClusterMeshPolicies in `withdrawn` go too, because their drafts may select other namespaces.
+ */
 export function checkPolicies(
   mesh: JudgedMesh,
   namespace: string,
   drafts: readonly Policy[],
   sinceMs: number,
+  withdrawn: readonly string[] = [],
 ): PolicyCheck {
-  const given = drafts.map((draft) => ({ ...draft, isEnforcing: true }));
   const before = mesh.policies.of(namespace);
+  const others = before.filter(
+    (one) =>
+      !drafts.some((draft) => isSame(draft, one)) &&
+      !(one.isClusterWide && withdrawn.includes(one.name)),
+  );
   const after = withinSizeLimit([
-    ...given,
-    ...before.filter(({ name }) => !given.some((one) => one.name === name)),
+    ...drafts.map((draft) => ({ ...draft, isEnforcing: true })),
+    ...others,
   ]);
   const workloads = observedWorkloads(mesh, namespace, sinceMs);
   const cutOff = workloads.flatMap(({ labels: ofPods, httpPorts, calls }) =>
     calls.flatMap((connection) => {
       for (const labels of ofPods) {
-        const { port } = connection;
-        const call = {
-          caller: callerOf(connection),
-          namespace,
-          labels,
-          port,
-          isHttpPort: httpPorts.includes(port),
-          request: requestOf(connection),
-        };
+        const isHttpPort = httpPorts.includes(connection.port);
+        const call = { ...accessOf(connection), namespace, labels, isHttpPort };
         const policy = judgeCall(mesh, after, call);
         if (policy?.outcome === 'denied' && judgeCall(mesh, before, call)?.outcome !== 'denied')
           return [{ ...connection, policy }];
@@ -44,20 +48,57 @@ export function checkPolicies(
       return [];
     }),
   );
-  const selectsAny = (policy: Policy) =>
-    workloads.some(({ labels }) => labels.some((one) => selectPolicies([policy], one).length > 0));
-  const warnings = given.flatMap((policy) =>
-    [
-      ...(selectsAny(policy) ? [] : ['podSelector matches no pod with a sidecar']),
-      ...(hasRequestRules(policy)
-        ? ['its http rules are checked only against requests that mode Audit has reported']
-        : []),
+
+  const selects = (policy: Policy, { labels }: ObservedWorkload) =>
+    labels.some((one) => selectPolicies([policy], one).length > 0);
+  const pods = workloads.flatMap((one) => one.pods);
+  const ofDrafts = drafts.flatMap((policy) => {
+    const selected = pods.filter(({ labels }) => selectPolicies([policy], labels).length > 0);
+    const isLowered =
+      !policy.isEnforcing && before.some((one) => isSame(one, policy) && one.isEnforcing);
+    return [
+      ...(isLowered ? ['it enforces now, and applying it in mode Audit would end that'] : []),
+      ...findBlindSpots(policy),
       ...policy.unresolved.map(
         (caller) => `${caller} has no registered identity and allows nobody`,
       ),
-    ].map((warning) => `policy ${namespace}/${policy.name}: ${warning}`),
-  );
+      ...findMistakes(mesh.objects, policy, selected, () => [...drafts, ...others]),
+    ].map((warning) => `policy ${policyName(policy, namespace)}: ${warning}`);
+  });
+  const enforcing = after.filter(({ isEnforcing }) => isEnforcing);
+  const ofWorkloads = workloads
+    .filter((workload) => drafts.some((draft) => selects(draft, workload)))
+    .flatMap((workload) => {
+      const rules = selectPolicies(enforcing, workload.labels[0] ?? {}).flatMap((one) => one.rules);
+      const closed = findClosedPorts(mesh, workload, rules);
+      return closed === undefined ? [] : `${workload.name}: ${closed}`;
+    });
   const auditGap = findAuditGap(before);
-  if (auditGap !== undefined) warnings.push(`namespace ${namespace}: ${auditGap}`);
-  return { cutOff, warnings };
+  return {
+    cutOff,
+    warnings: [
+      ...ofDrafts,
+      ...ofWorkloads,
+      ...(auditGap ? [`namespace ${namespace}: ${auditGap}`] : []),
+    ],
+    effective: drafts.filter((draft) => workloads.some((workload) => selects(draft, workload))),
+  };
+}
+
+function isSame(a: Policy, b: Policy): boolean {
+  return a.name === b.name && a.isClusterWide === b.isClusterWide;
+}
+
+function findBlindSpots(policy: Policy): string[] {
+  const hasNetworks = policy.rules.some(({ callers }) => callers.some(findNetwork));
+  return [
+    ...(hasRequestRules(policy)
+      ? ['its http rules are checked only against requests that mode Audit has reported']
+      : []),
+    ...(hasNetworks
+      ? [
+          'its cidrs are checked only against the newest address of each caller, and public addresses are not recorded',
+        ]
+      : []),
+  ];
 }

@@ -1,5 +1,5 @@
 import type { ClusterMesh } from '../cluster-mesh.ts';
-import { describePods, findEnforcementGap, policyStatus } from './policy-status.ts';
+import { describePods, findEnforcementGap, statusIn } from './policy-status.ts';
 
 /**
  * Returns a `PolicyStatusResponse`; the empty namespace stands for all. It looks at the folders of manifests first, so
@@ -14,11 +14,11 @@ export async function enforcementReport(mesh: ClusterMesh, namespace: string) {
   await mesh.refresh();
 
   const states = (namespace === '' ? policies.namespaces() : [namespace]).flatMap((name) =>
-    policies.of(name).map((policy) => {
-      const status = policyStatus(mesh, policy, objects.podsByNamespace.of(name));
+    (namespace === '' ? policies.definedIn(name) : policies.of(name)).map((policy) => {
+      const status = statusIn(mesh, name, policy);
       const [{ reason, message }] = status.conditions;
       return {
-        namespace: name,
+        namespace: policy.isClusterWide ? '' : name,
         name: policy.name,
         mode: policy.isEnforcing ? 'Enforce' : 'Audit',
         reason,

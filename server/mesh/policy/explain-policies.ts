@@ -1,25 +1,35 @@
 import { hostAndPort } from '../../../common/text/host-port.ts';
-import { plaintextCaller } from '../../../mesh/policy/decision.ts';
+import { plaintextCaller, type Access } from '../../../mesh/policy/decision.ts';
 import type { ClusterMesh } from '../cluster-mesh.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import type { Backend } from '../model/routes.ts';
 import { explainCall } from '../report/explain-call.ts';
 import { judgePodCall } from './verdict.ts';
 
-/** Adds the policy verdicts to each route of a call. A route is `denied` if every pod behind it denies the call. */
-export function explainWithPolicies(mesh: ClusterMesh, from: Pod, to: Pod | Service) {
+/**
+ * Adds the policy verdicts to each route of a call. A route is `denied` if every pod behind it denies the call.
+ * `seen` narrows the question on its port to one request.
+ */
+export function explainWithPolicies(
+  mesh: ClusterMesh,
+  from: Pod,
+  to: Pod | Service,
+  seen?: Pick<Access, 'port' | 'request'>,
+) {
   const [ownId] = mesh.objects.idsOf(from);
   return explainCall(mesh, from, to).map((path) => {
     const callers =
       { mtls: mesh.objects.idsOf(from), plain: [plaintextCaller] }[path.outcome as string] ?? [];
     const verdicts = backendsOf(mesh, to, path.via).flatMap(({ pod, port }) =>
       callers.map((caller) => {
-        const verdict = judgePodCall(mesh, caller, pod, port);
+        const request = seen?.port === port ? seen.request : undefined;
+        const access = { caller, port, request, address: from.addresses[0] };
+        const verdict = judgePodCall(mesh, pod, access);
         if (verdict === undefined) return undefined;
         // A caller with a sidecar needs mTLS, and not a rule that admits every plaintext client.
         const asMtls =
           caller === plaintextCaller && verdict.outcome !== 'allowed' && ownId !== undefined
-            ? judgePodCall(mesh, ownId, pod, port)
+            ? judgePodCall(mesh, pod, { ...access, caller: ownId })
             : undefined;
         const message = asMtls
           ? `no rule allows plaintext; remove its cause. With mTLS, the call is ${asMtls.outcome === 'allowed' ? 'allowed' : 'not allowed either:'} ${asMtls.message}`

@@ -31,7 +31,7 @@ export function checkPolicyCrd(
 ): Promise<Finding> {
   const { ok, warning } = findingsAbout(`The mesh of cluster ${JSON.stringify(cluster)}`);
   const what = 'the MeshPolicy CRD';
-  const fix = 'to use policies, apply manifests/chart/files/crds/mesh/meshpolicies.yaml';
+  const fix = 'to use policies, apply the files in manifests/chart/files/crds/mesh';
   return api.get(`/apis/${policyApiVersion}`, signal).then(
     () => ok(what),
     (error: unknown) => warning(what, messageOf(error), fix),

@@ -1,5 +1,8 @@
 import type { Labels } from '../../../common/kube/kube-object.ts';
+import { allowsPort, type ResolvedRule } from '../../../mesh/policy/decision.ts';
+import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
 import type { ClusterMesh } from '../cluster-mesh.ts';
+import type { Pod } from '../model/facts.ts';
 import { workloadConnections } from '../observations/connections.ts';
 import { stableName, namespaceOf } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
@@ -8,6 +11,8 @@ import type { Connection } from '../report/connection-log.ts';
 export interface ObservedWorkload {
   /** `NAMESPACE/KIND/NAME`. */
   readonly name: string;
+  /** Its pods that have sidecars. */
+  readonly pods: readonly Pod[];
   /** The labels of each running pod, or else of the last pod that reported. */
   readonly labels: readonly Labels[];
   /** The ports that all those pods treat as HTTP. */
@@ -41,6 +46,7 @@ export function observedWorkloads(
     ];
     return {
       name,
+      pods: pods.get(name) ?? [],
       labels: members.map(({ labels }) => labels),
       httpPorts: members
         .map(({ httpPorts }): readonly number[] => httpPorts)
@@ -48,4 +54,27 @@ export function observedWorkloads(
       calls: calls.get(name) ?? [],
     };
   });
+}
+
+/** Returns a warning if the workload declares ports that these rules open to no caller but itself, and that it never called. */
+export function findClosedPorts(
+  { objects }: Pick<ClusterMesh, 'objects'>,
+  { pods, calls }: ObservedWorkload,
+  rules: readonly ResolvedRule[],
+): string | undefined {
+  const ownIds = new Set(pods.flatMap((pod) => objects.idsOf(pod)));
+  const forOthers = rules.filter(
+    ({ callers, ports }) => ports.length > 0 || callers.some((one) => !ownIds.has(one)),
+  );
+  const isOpen = (port: number) =>
+    (calls.some((one) => one.port === port && ownIds.has(one.from.spiffe_id))
+      ? rules
+      : forOthers
+    ).some((rule) => rule.callers.length > 0 && allowsPort(rule, port));
+  const declared = pods.flatMap(({ ports, sidecar }) =>
+    ports.map(({ port }) => port).filter((port) => !hasPort(sidecar?.excludedPorts ?? [], port)),
+  );
+  const closed = [...new Set(declared)].filter((port) => !isOpen(port)).sort((a, b) => a - b);
+  if (closed.length === 0) return undefined;
+  return `no rule lets other workloads call the declared port${closed.length > 1 ? 's' : ''} ${closed.join(', ')}`;
 }

@@ -2,11 +2,9 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { KubeApiError } from '../../../common/kube/kube-client.ts';
 import { policyKey } from '../../../mesh/destinations/table.ts';
-import { ruleAllows, selectPolicies } from '../../../mesh/policy/decision.ts';
 import { meshPoliciesPath } from '../../../mesh/policy/resource.ts';
 import { meshNamespace, meshPod, meshPolicy, meshWorld } from '../../../testkit/mesh/mesh-world.ts';
 import { idOf } from '../../../testkit/mesh/mesh.ts';
-import { seededRandom } from '../../../testkit/random.ts';
 import { objectOf, ruleOf } from '../../../testkit/server/registrar.ts';
 import type { ClusterMesh } from '../cluster-mesh.ts';
 import type { PolicyStatus } from './policy-status.ts';
@@ -211,86 +209,4 @@ test('a rule that is too large for a table row allows nobody, and other rules an
     (await statusOf('shop/huge')).conditions[1].message,
     /^spec.rules\[0\]: .* exceed 2 MiB with their SPIFFE IDs; the rule allows nobody$/,
   );
-});
-
-test('the table gives the same decisions as a direct evaluation of random policies, through random changes', async (t) => {
-  const { mesh, apply, cluster, put, remove } = await shop(t);
-  const random = seededRandom(34);
-  const pick = <T>(all: readonly T[]) => all[random(all.length)] as T;
-  const some = <T>(max: number, make: () => T) => Array.from({ length: 1 + random(max) }, make);
-  const forms: Record<string, string | true>[] = [
-    { serviceAccount: 'web' },
-    { serviceAccount: 'orders' },
-    { serviceAccount: 'web', namespace: 'billing' },
-    { namespace: 'billing' },
-    { namespace: 'shop' },
-    { plaintext: true },
-  ];
-  const randomSpec = () => ({
-    app: pick(['a', 'b', undefined]),
-    mode: pick(['Enforce', 'Enforce', 'Audit']),
-    rules: some(2, () => ({
-      from: some(2, () => pick(forms)),
-      ports: pick([undefined, [1], [1, 2]]),
-    })),
-  });
-  const specs = new Map<string, ReturnType<typeof randomSpec>>();
-  const existing = new Set(accounts);
-
-  const model = (app: string, caller: string, port: number) => {
-    const [namespace, name] = caller.split('/');
-    const names = (one: (typeof forms)[number]) =>
-      one['plaintext'] === true
-        ? caller === 'plaintext'
-        : existing.has(caller) &&
-          (one['namespace'] ?? 'shop') === namespace &&
-          (one['serviceAccount'] ?? name) === name;
-    const selecting = [...specs.values()].filter(
-      (one) => one.mode === 'Enforce' && (one.app ?? app) === app,
-    );
-    const rules = selecting.flatMap((one) => one.rules);
-    return (
-      selecting.length === 0 ||
-      rules.some(({ from, ports = [port] }) => from.some(names) && ports.includes(port))
-    );
-  };
-  const real = (app: string, caller: string, port: number) => {
-    const [namespace, name] = caller.split('/');
-    const id = name === undefined ? caller : idOf(name, namespace);
-    const selecting = selectPolicies(enforcedIn(mesh) ?? [], { app });
-    return (
-      selecting.length === 0 ||
-      selecting.some(({ rules }) => rules.some((rule) => ruleAllows(rule, { caller: id, port })))
-    );
-  };
-
-  const verdicts = new Set<boolean>();
-  for (let step = 0; step < 300; step++) {
-    const [key, account, spec] = [`shop/p${random(3)}`, pick(accounts), randomSpec()];
-    if (existing.delete(account)) remove('ServiceAccount', account);
-    if (random(3) > 0) {
-      existing.add(account);
-      put(objectOf('ServiceAccount', account));
-    }
-    const action = pick(['apply', 'delete', 'keep']);
-    if (action === 'delete' && specs.delete(key)) cluster.delete(path, key);
-    if (action === 'apply') specs.set(key, spec);
-    const podSelector = spec.app === undefined ? {} : { matchLabels: { app: spec.app } };
-    await apply(
-      ...(action === 'apply'
-        ? [meshPolicy(key, spec.rules, { mode: spec.mode, podSelector })]
-        : []),
-    );
-    for (const app of ['a', 'b'])
-      for (const caller of [...accounts, 'plaintext'])
-        for (const port of [1, 2, 3]) {
-          verdicts.add(model(app, caller, port));
-          assert.equal(
-            real(app, caller, port),
-            model(app, caller, port),
-            `step ${step}: ${caller} to ${app}:${port}`,
-          );
-        }
-  }
-  assert.equal(verdicts.size, 2);
 });

@@ -50,9 +50,15 @@ test('mesh policy suggest allows the mTLS calls that succeeded, and prints plain
             ports: [8080],
           },
           { from: [{ spiffeID: 'spiffe://other.test/vm' }], ports: [81] },
+          { from: [{ serviceAccount: 'orders' }] },
         ],
       },
-      { podSelector: { matchLabels: { app: 'web' } }, mode: 'Audit' },
+      {
+        podSelector: { matchLabels: { app: 'web' } },
+        mode: 'Audit',
+        rules: [{ from: [{ serviceAccount: 'web' }] }],
+      },
+      { podSelector: {}, mode: 'Audit' },
     ]);
     assert.match(
       out,
@@ -65,7 +71,7 @@ test('mesh policy suggest allows the mTLS calls that succeeded, and prints plain
       checked.out,
       /orders:83: plain.*\n.*add \{ from: \[\{ plaintext: true \}\], ports: \[83\] \}\n[^]*denied: 1\./,
     );
-    const uncommented = out.replaceAll(/^( {4})# (?!WARNING)/gm, '$1');
+    const uncommented = out.replaceAll(/^( {4})# (?=[- ])/gm, '$1');
     assert.equal((await run(check, { stdin: uncommented })).code, 0);
   }));
 
@@ -271,7 +277,7 @@ test('an audited request is explained with the rule to add, and check counts it 
     const { out } = await run('mesh connections $SOCKET');
     assert.match(
       out,
-      /would_deny \(POST \/admin\/users\).*\n.*http: \[\{ methods: \[POST\], pathPrefix: \/admin\/users \}\]/,
+      /would_deny \(POST \/admin\/users\).*\n.*http: \[\{ methods: \[POST\], path: \/admin\/users \}\]/,
     );
     assert.match(out, /allowed: by rules\[0\] of policy shop\/orders, for some requests/);
     assert.deepEqual(

@@ -1,11 +1,11 @@
-// This folder resolves MeshPolicies for the mesh destination table, writes their status, and evaluates calls against them for
+// This folder resolves MeshPolicies and ClusterMeshPolicies for the mesh destination table, writes their status, and evaluates calls against them for
 // reports. A policy that is invalid or too large allows nobody.
 import { isDeepStrictEqual } from 'node:util';
 import type { KubeObject } from '../../../common/kube/kube-object.ts';
 import { oneLine } from '../../../common/text/one-line.ts';
 import { policyKey, type Row } from '../../../mesh/destinations/table.ts';
 import { hasRequestRules, type ResolvedPolicy } from '../../../mesh/policy/decision.ts';
-import { readPolicy, type MeshPolicy } from '../../../mesh/policy/resource.ts';
+import { readPolicy, type MeshPolicy, type PolicyCaller } from '../../../mesh/policy/resource.ts';
 import { Groups } from '../../cluster/groups.ts';
 import { referenceOf, type CallerIndex } from './caller-index.ts';
 import { bytesOf, findAuditGap, withinSizeLimit } from './size-limit.ts';
@@ -15,29 +15,33 @@ export interface Policy extends ResolvedPolicy, Pick<MeshPolicy, 'isEnforcing' |
   /** The callers that have no SPIFFE ID now. */
   readonly unresolved: readonly string[];
   readonly bytes: number;
+  /** True for a ClusterMeshPolicy, which has a copy in each namespace that it selects. */
+  readonly isClusterWide: boolean;
 }
 
 interface StoredPolicy {
   object: KubeObject;
   readonly parsed: MeshPolicy;
-  /** Undefined when it must be resolved again. */
-  resolved: Policy | undefined;
+  /** By namespace. A missing one must be resolved again. */
+  readonly resolved: Map<string, Policy>;
 }
 
-export function resolvePolicy(policy: MeshPolicy, index: Pick<CallerIndex, 'resolve'>): Policy {
+/** Resolves a policy for the pods of a namespace. Without one, a ClusterMeshPolicy lacks the accounts of the called namespace. */
+export function resolvePolicy(
+  policy: MeshPolicy,
+  index: CallerIndex,
+  namespace = policy.namespace,
+): Policy {
   const unresolved = new Set<string>();
-  const rules = policy.rules.map(({ from, ports, http }) => {
-    const references = new Set(from.map((caller) => referenceOf(caller, policy.namespace)));
-    const callers = [...references].flatMap((reference) => {
-      const ids = index.resolve(reference);
-      if (ids.length === 0) unresolved.add(reference);
-      return ids;
+  const rules = policy.rules.map(({ from, ...rest }) => {
+    const callers = from.flatMap((caller) => {
+      if (namespace === '' && isOfCalledNamespace(caller)) return [];
+      const ids = index.callersOf(caller, namespace);
+      if (ids.length === 0) unresolved.add(referenceOf(caller, namespace));
+      // Leaving blocked IDs out makes older agents refuse them too, wherever a policy selects the pod.
+      return ids.filter((id) => !index.blocked.has(id));
     });
-    return {
-      callers: [...new Set(callers)].sort(),
-      ports: [...new Set(ports)].sort((a, b) => a - b),
-      ...(http.length > 0 && { http }),
-    };
+    return { callers: [...new Set(callers)].sort(), ...rest };
   });
   // An error may quote a key of the spec, which can be any text.
   const errors = policy.errors.map((error) =>
@@ -49,10 +53,26 @@ export function resolvePolicy(policy: MeshPolicy, index: Pick<CallerIndex, 'reso
     errors,
     unresolved: [...unresolved],
     bytes: bytesOf({ ...policy, rules }),
+    isClusterWide: policy.namespaceSelector !== undefined,
   };
 }
 
-/** The policies of a cluster. A change resolves only the policies that it affects. It does no I/O. */
+/** Names a policy of `namespace` in messages. */
+export function policyName(
+  { name, isClusterWide }: Pick<Policy, 'name' | 'isClusterWide'>,
+  namespace: string,
+): string {
+  return isClusterWide ? `ClusterMeshPolicy/${name}` : `${namespace}/${name}`;
+}
+
+function isOfCalledNamespace({ serviceAccount, namespace }: PolicyCaller): boolean {
+  return serviceAccount !== undefined && namespace === undefined;
+}
+
+/**
+ * The policies of a cluster. A change resolves only the policies that it affects. It does no I/O. ClusterMeshPolicies are
+ * kept under the empty namespace.
+ */
 export class PolicySet {
   /** Namespaces in which the status of a policy may be out of date. `StatusWriter` drains the set. */
   readonly staleStatuses = new Set<string>();
@@ -67,11 +87,12 @@ export class PolicySet {
   constructor(callers: CallerIndex) {
     this.#callers = callers;
     callers.onChange = (reference) => {
-      for (const stored of this.#byReference.of(reference)) this.#invalidate(stored);
+      for (const stored of this.#byReference.of(reference))
+        if (stored.resolved.size > 0) this.#invalidate(stored);
     };
   }
 
-  /** Stores the current version of a MeshPolicy; undefined means that it was deleted. */
+  /** Stores the current version of a policy; undefined means that it was deleted. */
   set(key: string, object: KubeObject | undefined): void {
     const before = this.#byKey.get(key);
     if (
@@ -87,36 +108,56 @@ export class PolicySet {
     this.#byKey.delete(key);
     if (before !== undefined) this.#index('delete', before);
     if (object === undefined) return;
-    const stored = { object, parsed: readPolicy(object), resolved: undefined };
+    const stored = { object, parsed: readPolicy(object), resolved: new Map<string, Policy>() };
     this.#byKey.set(key, stored);
     this.#index('add', stored);
   }
 
-  podChanged(key: string): void {
-    const namespace = key.slice(0, key.indexOf('/'));
-    if (this.#byNamespace.of(namespace).size > 0) this.staleStatuses.add(namespace);
+  /** Call it when a namespace was created, relabelled or deleted. */
+  namespaceChanged(namespace: string): void {
+    for (const { resolved } of this.#byNamespace.of('')) {
+      resolved.delete(namespace);
+      this.#touch(namespace);
+    }
   }
 
-  /** Returns the policies of a namespace, sorted by name. */
+  /** Resolves every policy again. */
+  invalidateAll(): void {
+    for (const stored of this.#byKey.values()) this.#invalidate(stored);
+  }
+
+  podChanged(key: string): void {
+    const namespace = key.slice(0, key.indexOf('/'));
+    if (this.#storedFor(namespace).length > 0) this.staleStatuses.add(namespace);
+  }
+
+  /** Returns the policies that apply in a namespace: the cluster's, then its own, each sorted by name. */
   of(namespace: string): readonly Policy[] {
     const list =
       this.#lists.get(namespace) ??
-      withinSizeLimit(
-        [...this.#byNamespace.of(namespace)].map(
-          (stored) => (stored.resolved ??= resolvePolicy(stored.parsed, this.#callers)),
-        ),
-      );
+      withinSizeLimit(this.#storedFor(namespace).map((stored) => this.#resolve(stored, namespace)));
     if (list.length > 0) this.#lists.set(namespace, list);
     return list;
   }
 
-  /** Returns the namespaces that have policies, sorted. */
+  /** Like `of`, but leaves the ClusterMeshPolicies to the empty namespace. */
+  definedIn(namespace: string): Policy[] {
+    return this.of(namespace).filter(({ isClusterWide }) => isClusterWide === (namespace === ''));
+  }
+
+  /** Returns the namespaces that a ClusterMeshPolicy selects. */
+  selectedBy(name: string): string[] {
+    const selector = this.#byKey.get(name)?.parsed.namespaceSelector;
+    return selector === undefined ? [] : this.#callers.namespacesMatching(selector);
+  }
+
+  /** Returns the namespaces in which policies are defined, sorted. */
   namespaces(): string[] {
     return [...this.#byNamespace.keys()].sort();
   }
 
   findObject(namespace: string, name: string): KubeObject | undefined {
-    return this.#byKey.get(`${namespace}/${name}`)?.object;
+    return this.#byKey.get(namespace === '' ? name : `${namespace}/${name}`)?.object;
   }
 
   /** Returns the table rows that may have changed since the last call. */
@@ -147,6 +188,22 @@ export class PolicySet {
     return rows;
   }
 
+  #storedFor(namespace: string): StoredPolicy[] {
+    const clusterWide = [...this.#byNamespace.of('')].filter(({ parsed }) =>
+      this.#callers.isSelected(namespace, parsed.namespaceSelector ?? []),
+    );
+    return [...clusterWide, ...this.#byNamespace.of(namespace)];
+  }
+
+  #resolve({ parsed, resolved }: StoredPolicy, namespace: string): Policy {
+    // Most ClusterMeshPolicies resolve alike everywhere, and then all namespaces share one copy.
+    const varies = parsed.rules.some(({ from }) => from.some(isOfCalledNamespace));
+    const key = varies ? namespace : parsed.namespace;
+    const policy = resolved.get(key) ?? resolvePolicy(parsed, this.#callers, key);
+    resolved.set(key, policy);
+    return policy;
+  }
+
   #index(verb: 'add' | 'delete', stored: StoredPolicy): void {
     const { namespace, rules } = stored.parsed;
     this.#byNamespace[verb](namespace, stored);
@@ -155,12 +212,20 @@ export class PolicySet {
     this.#invalidate(stored);
   }
 
-  #invalidate(stored: StoredPolicy): void {
-    const { namespace } = stored.parsed;
-    stored.resolved = undefined;
+  #invalidate({
+    parsed: { namespace, namespaceSelector: selector },
+    resolved,
+  }: StoredPolicy): void {
+    resolved.clear();
+    this.#touch(namespace);
+    for (const name of selector ? this.#callers.namespacesMatching(selector) : [])
+      this.#touch(name);
+  }
+
+  #touch(namespace: string): void {
     this.#lists.delete(namespace);
     this.staleStatuses.add(namespace);
-    this.#staleRows.add(namespace);
+    if (namespace !== '') this.#staleRows.add(namespace);
   }
 }
 

@@ -1,20 +1,24 @@
 import { matchesRequirements } from '../../../common/kube/label-selector.ts';
-import { plaintextCaller, ruleAllows } from '../../../mesh/policy/decision.ts';
+import { anyAddress, plaintextCaller, ruleAllows, spansOf } from '../../../mesh/policy/decision.ts';
 import { portsText } from '../../../mesh/sidecar/sidecar.ts';
 import type { Pod } from '../model/facts.ts';
 import { findMissingBundle, foreignDomainsOf, type Federation } from '../model/federation.ts';
-import type { Policy } from './policy-set.ts';
+import type { MeshObjects } from '../model/mesh-objects.ts';
+import { findMistakes } from './policy-mistakes.ts';
+import type { Policy, PolicySet } from './policy-set.ts';
 import { staleTableMessage, type SidecarStates } from './sidecar-states.ts';
 
 export interface StatusMesh extends Federation {
   readonly sidecars: SidecarStates;
+  readonly objects: MeshObjects;
+  readonly policies: PolicySet;
 }
 
 /** The status of a MeshPolicy, without the times and generations of its conditions. */
 export interface PolicyStatus {
   readonly selectedPods: number;
   readonly enforcedPods: number;
-  /** `KIND/NAME` of the owners of the selected pods. */
+  /** `KIND/NAME` of the owners of the selected pods, after `NAMESPACE/` for a ClusterMeshPolicy. */
   readonly workloads: readonly string[];
   readonly warnings: readonly string[];
   readonly conditions: readonly [enforced: Condition, valid: Condition];
@@ -35,6 +39,26 @@ export function findEnforcementGap({ sidecar }: Pod): string | undefined {
     : undefined;
 }
 
+/** Returns the status of a policy in one namespace, or for the empty one that of a ClusterMeshPolicy as a whole. */
+export function statusIn(mesh: StatusMesh, namespace: string, policy: Policy): PolicyStatus {
+  const { objects, policies } = mesh;
+  if (namespace !== '') return policyStatus(mesh, policy, objects.podsByNamespace.of(namespace));
+  const selected = policies.selectedBy(policy.name);
+  // A policy for all namespaces would never count as enforced if the pods that are not meant to be in the mesh counted.
+  const pods = selected.flatMap((name) => {
+    const isMeshed = objects.namespaces.get(name)?.mode !== undefined;
+    return [...objects.podsByNamespace.of(name)].filter(
+      ({ sidecar, exemption }) => sidecar !== undefined || (isMeshed && exemption === undefined),
+    );
+  });
+  // A copy has an error of its own if it does not fit into its namespace.
+  const copies = selected.flatMap((name) =>
+    policies.of(name).filter((one) => one.isClusterWide && one.name === policy.name),
+  );
+  const errors = new Set([policy, ...copies].flatMap((one) => one.errors));
+  return policyStatus(mesh, { ...policy, errors: [...errors] }, pods);
+}
+
 /** Computes a policy's status: the pods that it selects, those whose sidecars have accepted it, and warnings where it is not fully effective. */
 export function policyStatus(mesh: StatusMesh, policy: Policy, all: Iterable<Pod>): PolicyStatus {
   const pods = [...all].filter(({ labels }) => matchesRequirements(policy.selector, labels));
@@ -47,7 +71,9 @@ export function policyStatus(mesh: StatusMesh, policy: Policy, all: Iterable<Pod
   const reasons = new Set<string | undefined>(unproved.map((pod) => proofs.get(pod)?.reason));
   if (gaps.length > 0) reasons.add('NotEnforced');
   const stale = running.filter((pod) => mesh.sidecars.hasStaleTable(pod));
-  const workloads = new Set(pods.map(({ workload }) => workload.replace(/.*?\//, '')));
+  const workloads = new Set(
+    pods.map(({ workload }) => (policy.isClusterWide ? workload : workload.replace(/.*?\//, ''))),
+  );
   const foreign = foreignDomainsOf(
     mesh.trustDomain,
     policy.rules.flatMap(({ callers }) => callers),
@@ -57,6 +83,7 @@ export function policyStatus(mesh: StatusMesh, policy: Policy, all: Iterable<Pod
     ...gaps,
     ...describePods(stale, () => staleTableMessage),
     ...findTooManyGrants(policy),
+    ...findMistakes(mesh.objects, policy, pods, (namespace) => mesh.policies.of(namespace)),
     ...describePods(enforceable, findBypass),
     ...describePods(foreign.length > 0 ? enforceable : [], (pod) =>
       pod.sidecar?.isFederated
@@ -116,7 +143,7 @@ function validCondition({ errors }: Policy): State {
 
 function findTooManyGrants(policy: Policy): string[] {
   const count = policy.rules.reduce(
-    (sum, { callers, ports }) => sum + callers.length * Math.max(1, ports.length),
+    (sum, rule) => sum + rule.callers.length * Math.max(1, spansOf(rule).length),
     0,
   );
   if (count <= maxCheapGrants) return [];
@@ -142,7 +169,12 @@ function findClosedPermissivePort({ rules }: Policy, { sidecar }: Pod): string |
     sidecar?.permissivePorts.find(
       ([first]) =>
         !rules.some((rule) =>
-          ruleAllows(rule, { caller: plaintextCaller, port: first, isHttpPort: true }),
+          ruleAllows(rule, {
+            caller: plaintextCaller,
+            address: anyAddress,
+            port: first,
+            isHttpPort: true,
+          }),
         ),
     ) ?? [];
   return port === undefined
@@ -169,7 +201,7 @@ function findPlaintextRefusal({ sidecar }: Pod): string | undefined {
 }
 
 function allowsPlaintext({ rules }: Policy): boolean {
-  return rules.some(({ callers }) => callers.includes(plaintextCaller));
+  return rules.some(({ callers }) => callers.some((one) => one.startsWith(plaintextCaller)));
 }
 
 /** Returns one line for each distinct finding, with the first pod that has it. */

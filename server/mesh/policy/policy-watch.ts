@@ -4,19 +4,21 @@ import { KubeApiError, type KubeClient } from '../../../common/kube/kube-client.
 import type { KubeObject } from '../../../common/kube/kube-object.ts';
 import { ListWatch } from '../../../common/kube/list-watch.ts';
 import type { Logger } from '../../../common/log/logger.ts';
-import { meshPoliciesPath, policyApiVersion, policyGroup } from '../../../mesh/policy/resource.ts';
+import { policyApiVersion, policyGroup } from '../../../mesh/policy/resource.ts';
 
 type Client = Pick<KubeClient, 'get' | 'watch'>;
 
 interface PolicyWatchOptions {
   readonly client: Client;
+  /** The collection of MeshPolicies or of ClusterMeshPolicies. */
+  readonly path: string;
   readonly clock: Clock;
   readonly log: Logger;
   readonly onObject: (key: string, object: KubeObject | undefined) => void;
   readonly onState: () => void;
 }
 
-/** Follows the MeshPolicy objects of a cluster. It is not among the registrar's watches, so its failure never stops registration. */
+/** Follows one kind of policy in a cluster. It is not among the registrar's watches, so its failure never stops registration. */
 export class PolicyWatch {
   readonly #watch: ListWatch;
   readonly #clock: Clock;
@@ -25,7 +27,7 @@ export class PolicyWatch {
   /** Keeps a crowd of agents from aborting each other's attempt to open the watch. */
   #isOpening = false;
 
-  constructor({ client, clock, log, onObject, onState }: PolicyWatchOptions) {
+  constructor({ client, path: collection, clock, log, onObject, onState }: PolicyWatchOptions) {
     let isFailing = false;
     this.#clock = clock;
     this.#watch = new ListWatch({
@@ -33,7 +35,7 @@ export class PolicyWatch {
         get: (path, signal, media) => {
           this.#openedMs = undefined;
           return client.get(path, signal, media).catch(async (error: unknown) => {
-            throw await causeOfFailedList(client, error, signal);
+            throw await causeOfFailedList(client, collection, error, signal);
           });
         },
         watch: (path, signal, options) =>
@@ -47,7 +49,7 @@ export class PolicyWatch {
           }),
       },
       clock,
-      path: meshPoliciesPath(''),
+      path: collection,
       optional: true,
       onObject,
       onState: () => {
@@ -104,19 +106,32 @@ export class PolicyWatch {
  * Returns the error to report for a failed list. Only 404 means that the cluster has no policies.
  *
  * An API server answers 403 before it looks for the CRD, so a cluster that has neither the CRD nor the role for it would
- * seem to hide policies. Discovery, which every account may read, then answers 404. An API server that is starting also
+ * seem to hide policies. Discovery, which every account may read, then answers 404 or lacks the kind. An API server that is starting also
  * answers 404, but has the CRD.
  */
-async function causeOfFailedList(client: Client, error: unknown, signal: AbortSignal) {
-  const findError = (path: string) =>
-    client.get(path, signal).then(
-      () => undefined,
+async function causeOfFailedList(
+  client: Client,
+  collection: string,
+  error: unknown,
+  signal: AbortSignal,
+) {
+  const plural = collection.slice(collection.lastIndexOf('/') + 1);
+  const discover = () =>
+    client.get(`/apis/${policyApiVersion}`, signal).then(
+      (group) => {
+        const { resources } = group as { resources?: { name: string }[] };
+        return resources?.every(({ name }) => name !== plural)
+          ? new KubeApiError(404, 'not served')
+          : error;
+      },
       (cause: unknown) => cause,
     );
-  const cause =
-    (statusOf(error) === 403 ? await findError(`/apis/${policyApiVersion}`) : undefined) ?? error;
+  const cause = statusOf(error) === 403 ? await discover() : error;
   if (statusOf(cause) !== 404) return cause;
-  const crdError = await findError(crdPath);
+  const crdError = await client.get(`${crdsPath}/${plural}.${policyGroup}`, signal).then(
+    () => undefined,
+    (failure: unknown) => failure,
+  );
   if (crdError === undefined)
     return new KubeApiError(undefined, 'the API server has their CRD, but does not serve it yet');
   // The role of an earlier release may not read the CRD.
@@ -127,7 +142,7 @@ function statusOf(error: unknown): number | undefined {
   return error instanceof KubeApiError ? error.status : undefined;
 }
 
-const crdPath = `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/meshpolicies.${policyGroup}`;
+const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const catchUpMs = 250;
 const freshMs = 2_000;
 const pollMs = 50;

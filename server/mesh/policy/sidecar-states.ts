@@ -3,9 +3,9 @@
  * answer here is read from those rows, so all servers give the same one.
  */
 import type { Clock } from '../../../common/clock/clock.ts';
-import { staleKey, type Table } from '../../../mesh/destinations/table.ts';
+import { blockedKey, staleKey, type Table } from '../../../mesh/destinations/table.ts';
 import { selectPolicies } from '../../../mesh/policy/decision.ts';
-import { digestOfPolicies } from '../../../mesh/policy/digest.ts';
+import { digestOfBlocks, digestOfPolicies } from '../../../mesh/policy/digest.ts';
 import { printableRejection } from '../../../mesh/xds/delivery.ts';
 import {
   sidecarReportMs,
@@ -51,7 +51,7 @@ export class SidecarStates {
     const bounded = sidecars.slice(0, maxSidecars).map((one) => ({
       pod: one.pod.slice(0, maxPodKeyLength),
       envoy_version: /^[\d.]{0,32}$/.exec(one.envoy_version)?.[0] ?? '',
-      accepted_policies: one.accepted_policies.slice(0, 32),
+      accepted_policies: one.accepted_policies.slice(0, 64),
       rejection: printableRejection(one.rejection),
     }));
     // The later time wins, and the clock of the agent's previous server may be ahead.
@@ -83,11 +83,23 @@ export class SidecarStates {
 
   /** Returns undefined if the sidecar has accepted the present generation of each enforcing policy that selects its pod. */
   findMissingProof(pod: Pod): MissingProof | undefined {
-    const { observations, clock } = this.#mesh;
-    const state = this.find(pod);
     // This server might not even know the pod's present labels.
     if (this.#isOwnTableStale) return { reason: 'StaleTable', message: staleTableMessage };
-    if (state?.accepted_policies === this.#wantedDigest(pod)) return undefined;
+    const [digest] = this.find(pod)?.accepted_policies.split(' ') ?? [];
+    return digest === this.#wantedDigest(pod) ? undefined : this.#causeOfDelay(pod, 'policies');
+  }
+
+  /** Returns undefined if the sidecar refuses exactly the SPIFFE IDs that are blocked now. */
+  findMissingBlocks(pod: Pod): MissingProof | undefined {
+    const accepted = this.find(pod)?.accepted_policies ?? '';
+    const [, digest = ''] = accepted.split(' ');
+    const wanted = digestOfBlocks(this.#mesh.builder.table.get(blockedKey)?.blocked_ids ?? []);
+    return accepted !== '' && digest === wanted ? undefined : this.#causeOfDelay(pod, 'blocks');
+  }
+
+  #causeOfDelay(pod: Pod, what: 'policies' | 'blocks'): MissingProof {
+    const { observations, clock } = this.#mesh;
+    const state = this.find(pod);
     if (!hasHeartbeat(observations, pod.node, clock.now()))
       return { reason: 'AgentDisconnected', message: 'its agent is connected to no server' };
     if (this.#findReport(pod.node) === undefined)
@@ -95,9 +107,11 @@ export class SidecarStates {
     if (state === undefined)
       return { reason: 'AgentDisconnected', message: 'the sidecar is not connected to its agent' };
     if (state.rejection !== '')
-      return { reason: 'Rejected', message: `Envoy rejected the policies: ${state.rejection}` };
-    if (this.hasStaleTable(pod)) return { reason: 'StaleTable', message: staleTableMessage };
-    return { reason: 'Pending', message: 'the sidecar has not accepted the present policies yet' };
+      return { reason: 'Rejected', message: `Envoy rejected the ${what}: ${state.rejection}` };
+    // Blocks come from the database, so they also reach an agent whose table is stale.
+    if (what === 'policies' && this.hasStaleTable(pod))
+      return { reason: 'StaleTable', message: staleTableMessage };
+    return { reason: 'Pending', message: `the sidecar has not accepted the present ${what} yet` };
   }
 
   /** Returns the namespaces for whose pods an answer may have changed since the last call, other than by a pod or a policy. */

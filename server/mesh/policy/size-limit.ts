@@ -1,23 +1,28 @@
 import {
   hasRequestRules,
+  spansOf,
   type ResolvedPolicy,
   type ResolvedRule,
 } from '../../../mesh/policy/decision.ts';
 
 interface SizedPolicy extends ResolvedPolicy {
   readonly isEnforcing: boolean;
+  readonly isClusterWide?: boolean;
   readonly errors: readonly string[];
   readonly bytes: number;
 }
 
 /**
- * Sorts the policies of a namespace by name, and keeps the enforcing ones within one table row. A row above the 4 MiB of
+ * Sorts the policies of a namespace by name, after the cluster's, which a namespace must not displace. Keeps the enforcing ones within one table row. A row above the 4 MiB of
  * an RPC message would stop the table for the whole cluster. A rule that does not fit allows nobody.
  */
 export function withinSizeLimit<T extends SizedPolicy>(policies: readonly T[]): T[] {
   let usedBytes = 0;
   return policies
-    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    .toSorted(
+      (a, b) =>
+        Number(b.isClusterWide ?? 0) - Number(a.isClusterWide ?? 0) || (a.name < b.name ? -1 : 1),
+    )
     .map((policy) => {
       if (!policy.isEnforcing) return policy;
       const fitted = usedBytes + policy.bytes <= maxBytes ? policy : shrunk(policy, usedBytes);
@@ -35,7 +40,7 @@ export function findAuditGap(policies: readonly SizedPolicy[]): string | undefin
     : undefined;
 }
 
-/** Estimates the encoded size of a policy. Each caller counts once per port, because a sidecar has a filter chain for each pair. */
+/** Estimates the encoded size of a policy. Each caller counts once per port or range, because a sidecar has a filter chain for each pair. */
 export function bytesOf({ name, selector, rules }: ResolvedPolicy): number {
   return rules.reduce(
     (sum, rule) => sum + bytesOfRule(rule),
@@ -44,7 +49,7 @@ export function bytesOf({ name, selector, rules }: ResolvedPolicy): number {
 }
 
 function bytesOfRule(rule: ResolvedRule): number {
-  const repeated = JSON.stringify(rule.callers).length * Math.max(0, rule.ports.length - 1);
+  const repeated = JSON.stringify(rule.callers).length * Math.max(0, spansOf(rule).length - 1);
   return JSON.stringify(rule).length + repeated;
 }
 

@@ -3,23 +3,16 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../../common/clock/clock.ts';
 import { KubeApiError, type KubeClient } from '../../../common/kube/kube-client.ts';
 import { isJsonObject } from '../../../common/text/json-object.ts';
-import { meshPoliciesPath } from '../../../mesh/policy/resource.ts';
-import type { MeshObjects } from '../model/mesh-objects.ts';
-import type { PolicySet } from './policy-set.ts';
-import { policyStatus, type StatusMesh } from './policy-status.ts';
+import { clusterPoliciesPath, meshPoliciesPath } from '../../../mesh/policy/resource.ts';
+import { statusIn, type StatusMesh } from './policy-status.ts';
 
-interface Mesh extends StatusMesh {
-  readonly objects: MeshObjects;
-  readonly policies: PolicySet;
-}
-
-/** Writes the status of each MeshPolicy whose stored status differs from the computed one. */
+/** Writes the status of each policy whose stored status differs from the computed one. */
 export class StatusWriter {
-  readonly #mesh: Mesh;
+  readonly #mesh: StatusMesh;
   readonly #client: Pick<KubeClient, 'mergePatch'>;
   readonly #clock: Clock;
 
-  constructor(mesh: Mesh, client: Pick<KubeClient, 'mergePatch'>, clock: Clock) {
+  constructor(mesh: StatusMesh, client: Pick<KubeClient, 'mergePatch'>, clock: Clock) {
     this.#mesh = mesh;
     this.#client = client;
     this.#clock = clock;
@@ -29,6 +22,8 @@ export class StatusWriter {
   async write(signal: AbortSignal): Promise<void> {
     const { policies, sidecars } = this.#mesh;
     for (const namespace of sidecars.changedNamespaces()) policies.staleStatuses.add(namespace);
+    // A ClusterMeshPolicy may select the pods of any of them.
+    if (policies.staleStatuses.size > 0) policies.staleStatuses.add('');
     for (const namespace of [...policies.staleStatuses]) {
       policies.staleStatuses.delete(namespace);
       try {
@@ -43,7 +38,7 @@ export class StatusWriter {
   async #writeSome(namespace: string, signal: AbortSignal): Promise<void> {
     const { policies } = this.#mesh;
     let writes = 0;
-    for (const { name } of policies.of(namespace)) {
+    for (const { name } of policies.definedIn(namespace)) {
       if (await this.#writeOne(namespace, name, signal)) writes++;
       if (writes < maxWritesPerTurn) continue;
       policies.staleStatuses.add(namespace);
@@ -54,12 +49,13 @@ export class StatusWriter {
   /** Returns false if the stored status is current. */
   async #writeOne(namespace: string, name: string, signal: AbortSignal): Promise<boolean> {
     const { objects, policies } = this.#mesh;
-    if (objects.podsByNamespace.of(namespace).size > maxPodsPerTurn) await nextTurn();
+    const pods = namespace === '' ? objects.pods : objects.podsByNamespace.of(namespace);
+    if (pods.size > maxPodsPerTurn) await nextTurn();
     // Both are looked up again, because the policy may have changed during an earlier write.
     const object = policies.findObject(namespace, name);
-    const policy = policies.of(namespace).find((one) => one.name === name);
+    const policy = policies.definedIn(namespace).find((one) => one.name === name);
     if (object === undefined || policy === undefined) return false;
-    const found = policyStatus(this.#mesh, policy, objects.podsByNamespace.of(namespace));
+    const found = statusIn(this.#mesh, namespace, policy);
     const stored = [object.status?.['conditions']].flat().filter(isJsonObject);
     const now = new Date(this.#clock.now()).toISOString().replace(/\.\d+/, '');
     const conditions = found.conditions.map((condition) => ({
@@ -72,7 +68,7 @@ export class StatusWriter {
     }));
     const status = { ...found, conditions };
     if (isDeepStrictEqual(status, object.status)) return false;
-    const path = `${meshPoliciesPath(namespace)}/${name}/status`;
+    const path = `${namespace === '' ? clusterPoliciesPath : meshPoliciesPath(namespace)}/${name}/status`;
     await this.#client.mergePatch(path, { status }, signal);
     return true;
   }

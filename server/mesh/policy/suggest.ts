@@ -1,105 +1,221 @@
-import type { Labels } from '../../../common/kube/kube-object.ts';
-import { plaintextCaller } from '../../../mesh/policy/decision.ts';
+/**
+ * Writes the policies of a namespace from its observed calls. The result can be applied at any time: it repeats each
+ * existing policy with its mode and rules, and only adds.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { selectPolicies } from '../../../mesh/policy/decision.ts';
+import { readPolicy } from '../../../mesh/policy/resource.ts';
+import { meshLabel } from '../../../mesh/webhook/pod-spec.ts';
 import type { ClusterMesh } from '../cluster-mesh.ts';
 import { foreignDomainsOf } from '../model/federation.ts';
-import type { Connection } from '../report/connection-log.ts';
-import { referenceOf } from './caller-index.ts';
-import { observedWorkloads, type ObservedWorkload } from './observed-workloads.ts';
-import { callerText, commentOf, policyText, type RuleDraft } from './policy-text.ts';
+import { findClosedPorts, observedWorkloads, type ObservedWorkload } from './observed-workloads.ts';
+import { selectsAll } from './policy-mistakes.ts';
+import { resolvePolicy, type Policy } from './policy-set.ts';
+import { commentOf, policyText, type PolicyDraft, type RuleDraft } from './policy-text.ts';
+import { suggestRules } from './suggested-rules.ts';
 import { callerOf } from './verdict.ts';
+import { readOwnerSelectors, selectorFor } from './workload-selector.ts';
 
-type Mesh = Pick<ClusterMesh, 'objects' | 'observations' | 'callers' | 'trustDomain'>;
+interface SuggestOptions {
+  readonly namespace: string;
+  /** Older calls are ignored. */
+  readonly sinceMs: number;
+  readonly keepsPublishedPorts: boolean;
+  readonly signal: AbortSignal;
+}
 
-/** Returns a YAML document for each workload of a namespace: a policy that allows the mTLS calls that it accepted since `sinceMs`. */
-export function suggestPolicies(mesh: Mesh, namespace: string, sinceMs: number): string[] {
+/** Returns YAML documents. Those that select every pod come last, so that kubectl enforces them after the others. */
+export async function suggestPolicies(
+  mesh: ClusterMesh,
+  options: SuggestOptions,
+): Promise<string[]> {
+  const { namespace, sinceMs, signal } = options;
   const workloads = observedWorkloads(mesh, namespace, sinceMs);
-  const byShortName = Map.groupBy(workloads, ({ name }) => name.split('/')[2]);
-  return workloads.map((workload) => {
+  const ownerSelectors = await readOwnerSelectors(mesh.client, namespace, workloads, signal);
+  // A ClusterMeshPolicy in mode Audit may never be enforced, so the file must not depend on it.
+  const policies = mesh.policies
+    .of(namespace)
+    .filter((one) => one.isEnforcing || !one.isClusterWide);
+  const own = policies.filter(({ isClusterWide }) => !isClusterWide);
+  const { valid = [], invalid = [] } = Object.groupBy(own, ({ name }) =>
+    hasValidSpec(mesh, namespace, name) ? 'valid' : 'invalid',
+  );
+  const existing = new Map(valid.map((policy) => [policy, draftOf(mesh, namespace, policy)]));
+  const warnings = invalid.map(
+    ({ name }) => `policy ${name} is invalid, and is left out; see its status`,
+  );
+  const names = new Set(own.map(({ name }) => name));
+  const created: PolicyDraft[] = [];
+
+  for (const workload of workloads) {
     const [, kind = '', name = ''] = workload.name.split('/');
-    const { labels, alsoSelected } = selectorFor(workload, workloads);
-    if (Object.keys(labels).length === 0)
-      return `${commentOf(`WARNING: no policy for ${kind} ${name}: its pods share no label to select them by.`)}\n`;
-    const rules = rulesFor(mesh, namespace, workload.calls);
-    const unregistered = new Set(
-      rules
-        .flatMap(({ from }) => from.map((caller) => referenceOf(caller, namespace)))
-        .filter((reference) => mesh.callers.resolve(reference).length === 0),
+    const selection = selectorFor(workload, workloads, ownerSelectors.get(workload.name));
+    const found = suggestRules(mesh, workload, { ...options, workloads, policies });
+    const isEnforced = workload.labels.every((labels) =>
+      selectPolicies(policies, labels).some(({ isEnforcing }) => isEnforcing),
     );
-    const notes = [
-      `${kind} ${name}`,
-      ...(rules.length === 0 ? ['No call was seen, so this policy allows nobody.'] : []),
-      ...alsoSelected.map(
-        (other) => `WARNING: the selector also matches ${other}; give their pods distinct labels.`,
-      ),
-      ...foreignDomainsOf(mesh.trustDomain, workload.calls.map(callerOf)).map(
-        (domain) =>
-          `WARNING: only an enforcing policy admits the callers of ${domain}, so do not replace one by this in mode Audit.`,
-      ),
-      ...[...unregistered].map(
-        (caller) => `WARNING: ${caller} is not registered now, and is denied until it is.`,
-      ),
-    ];
-    const isUnique = byShortName.get(name)?.length === 1;
-    return policyText({
-      namespace,
-      name: isUnique ? name : `${name}-${kind.toLowerCase()}`,
-      labels,
-      notes,
-      rules,
-    });
-  });
+    // Rules in mode Audit have no effect beside an enforcing policy, so they go into one that enforces.
+    let [, draft] =
+      [...existing].find(
+        ([policy, { podSelector }]) =>
+          policy.isEnforcing === isEnforced &&
+          (isOnlyFor(policy, workload, workloads) ||
+            isDeepStrictEqual(podSelector, selection?.podSelector)),
+      ) ?? [];
+    if (draft !== undefined) draft.rules.push(...found.rules.map(markAsAdded));
+    else if (selection === undefined) {
+      warnings.push(
+        `no policy for ${kind} ${name}: its pods share no label to select them by, so the last policy denies their callers`,
+      );
+      continue;
+    } else {
+      const { podSelector, alsoSelected, isGuess } = selection;
+      const isUnique = workloads.filter((one) => one.name.endsWith(`/${name}`)).length === 1;
+      // Beside an enforcing policy, another one only allows more.
+      const mode = isEnforced && alsoSelected.length === 0 ? 'Enforce' : 'Audit';
+      draft = {
+        metadata: {
+          name: claim(names, isUnique ? name : `${name}-${kind.toLowerCase()}`),
+          namespace,
+        },
+        podSelector,
+        mode,
+        rules: found.rules,
+        notes: [
+          `${kind} ${name}`,
+          ...(workload.calls.length === 0
+            ? ['No call was seen, so this policy allows no other workload.']
+            : []),
+          ...alsoSelected.map(
+            (other) =>
+              `WARNING: the selector also matches ${other}; give their pods distinct labels.`,
+          ),
+          ...(isGuess
+            ? [
+                `WARNING: the ${kind} could not be read; check that the selector also matches its next release.`,
+              ]
+            : []),
+          ...(mode === 'Enforce'
+            ? ['An enforcing policy already selects its pods, so this one only allows more.']
+            : []),
+        ],
+      };
+      created.push(draft);
+    }
+    const more = [...found.warnings, ...warningsFor(mesh, workload, draft, policies)];
+    draft.notes.push(...more.map((warning) => `WARNING: ${warning}.`));
+  }
+
+  const { all = [], some = [] } = Object.groupBy(existing, ([policy]) =>
+    selectsAll(policy) ? 'all' : 'some',
+  );
+  const needsDefault = workloads.length > 0 && !policies.some(selectsAll);
+  return [
+    ...warnings.map((warning) => `${commentOf(`WARNING: ${warning}.`)}\n`),
+    ...[
+      ...created,
+      ...[...some, ...all].map(([, draft]) => draft),
+      ...(needsDefault ? [defaultDeny(mesh, namespace, claim(names, 'default-deny'))] : []),
+    ].map(policyText),
+  ];
 }
 
-/** Callers that used the same ports share a rule. */
-function rulesFor({ callers }: Mesh, namespace: string, calls: readonly Connection[]): RuleDraft[] {
-  const portsOf = (group: readonly Connection[]) =>
-    [...new Set(group.map(({ port }) => port))].sort((a, b) => a - b);
-  const { mtls = [], plaintext = [] } = Object.groupBy(calls, (call) =>
-    callerOf(call) === plaintextCaller ? 'plaintext' : 'mtls',
-  );
-  const policyCallerOf = (call: Connection) => callers.callerFor(callerOf(call), namespace);
-  const grants = [...Map.groupBy(mtls, (call) => callerText(policyCallerOf(call)))]
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, group]) => ({ from: group.slice(0, 1).map(policyCallerOf), ports: portsOf(group) }));
-  const rules = [...Map.groupBy(grants, ({ ports }) => ports.join()).values()].flatMap((group) =>
-    chunks(
-      group.flatMap(({ from }) => from),
-      maxCallersPerRule,
-    ).map((from) => ({ from, ports: group[0]?.ports ?? [] })),
-  );
-  if (plaintext.length === 0) return rules;
-  const names = new Set(plaintext.map(({ from }) => from.workload || 'unknown clients'));
-  const more = names.size > maxNames ? ` and ${names.size - maxNames} more` : '';
-  const warning = `plaintext calls came from ${[...names].sort().slice(0, maxNames).join(', ')}${more}. This rule would admit every plaintext client.`;
-  return [...rules, { from: [{ plaintext: true }], ports: portsOf(plaintext), warning }];
+function hasValidSpec({ policies }: ClusterMesh, namespace: string, name: string): boolean {
+  const object = policies.findObject(namespace, name);
+  return object !== undefined && readPolicy(object).errors.length === 0;
 }
 
-/** Prefers the labels that name an application, because others may change with its next release. */
-function selectorFor(workload: ObservedWorkload, all: readonly ObservedWorkload[]) {
-  const [first = {}] = workload.labels;
-  const shared = Object.entries(first)
-    .filter(
-      ([key, value]) =>
-        !changingLabel.test(key) && workload.labels.every((one) => one[key] === value),
-    )
-    .sort(([a], [b]) => (a < b ? -1 : 1));
-  const selectorOf = (pairs: typeof shared) => {
-    const matches = (labels: Labels) => pairs.every(([key, value]) => labels[key] === value);
-    const others = all.filter((other) => other !== workload && other.labels.some(matches));
-    return { labels: Object.fromEntries(pairs), alsoSelected: others.map(({ name }) => name) };
+/** Labels and annotations are repeated, because `kubectl apply` would remove them. */
+function draftOf(
+  { policies }: ClusterMesh,
+  namespace: string,
+  { name, isEnforcing }: Policy,
+): PolicyDraft {
+  const { metadata, spec = {} } = policies.findObject(namespace, name) ?? {};
+  const annotations = Object.entries(metadata?.annotations ?? {}).filter(
+    ([key]) => key !== 'kubectl.kubernetes.io/last-applied-configuration',
+  );
+  const more = {
+    labels: metadata?.labels,
+    annotations: annotations.length > 0 ? Object.fromEntries(annotations) : undefined,
   };
-  const naming = shared.filter(([key]) => namingLabel.test(key));
-  const [short, full] = [selectorOf(naming), selectorOf(shared)];
-  return naming.length > 0 && short.alsoSelected.length === full.alsoSelected.length ? short : full;
+  return {
+    metadata: { name, namespace, ...more },
+    podSelector: spec['podSelector'],
+    mode: isEnforcing ? 'Enforce' : 'Audit',
+    notes: ['This policy exists. It keeps its mode and rules, and new rules are marked ADDED.'],
+    rules: ((spec['rules'] ?? []) as RuleDraft['rule'][]).map((rule) => ({ rule })),
+  };
 }
 
-function chunks<T>(items: readonly T[], size: number): T[][] {
-  return [...Map.groupBy(items, (_, index) => Math.floor(index / size)).values()];
+function markAsAdded(draft: RuleDraft): RuleDraft {
+  return draft.isWithheld ? draft : { ...draft, note: `ADDED: ${draft.note ?? 'Observed calls.'}` };
 }
 
-const maxNames = 100;
-/** As in the CRD. */
-const maxCallersPerRule = 256;
-const namingLabel = /^(app|k8s-app|name|component|app\.kubernetes\.io\/(name|instance|component))$/;
-const changingLabel =
-  /(^|\/)(chart|controller-uid|job-name|job-completion-index|pod-name|pod-index|pod-template-generation)$|-hash$|^app\.kubernetes\.io\/version$/;
+/** Returns true if a rule that is added to the policy concerns all pods of this workload, and no others. */
+function isOnlyFor(
+  policy: Policy,
+  workload: ObservedWorkload,
+  all: readonly ObservedWorkload[],
+): boolean {
+  return (
+    !selectsAll(policy) &&
+    all.every((one) =>
+      one.labels.every(
+        (labels) => selectPolicies([policy], labels).length > 0 === (one === workload),
+      ),
+    )
+  );
+}
+
+function warningsFor(
+  mesh: ClusterMesh,
+  workload: ObservedWorkload,
+  { metadata, podSelector, mode, rules }: PolicyDraft,
+  policies: readonly Policy[],
+): string[] {
+  const active = rules.filter(({ isWithheld }) => !isWithheld).map(({ rule }) => rule);
+  const object = { metadata: { ...metadata, uid: '' }, spec: { podSelector, mode, rules: active } };
+  const selecting = [
+    resolvePolicy(readPolicy(object), mesh.callers),
+    ...selectPolicies(policies, workload.labels[0] ?? {}),
+  ];
+  const foreign =
+    mode === 'Audit' ? foreignDomainsOf(mesh.trustDomain, workload.calls.map(callerOf)) : [];
+  return [
+    ...foreign.map(
+      (domain) => `only an enforcing policy admits the callers of ${domain}, so enforce this one`,
+    ),
+    ...(selecting[0]?.unresolved ?? []).map(
+      (caller) => `${caller} is not registered now, and is denied until it is`,
+    ),
+    findClosedPorts(
+      mesh,
+      workload,
+      selecting.flatMap((one) => one.rules),
+    ) ?? [],
+  ].flat();
+}
+
+/** A pod that has opted out of the mesh cannot enforce the policy, and would keep its status from ever saying so. */
+function defaultDeny({ objects }: ClusterMesh, namespace: string, name: string): PolicyDraft {
+  const hasOptedOut = [...objects.podsByNamespace.of(namespace)].some(
+    ({ labels }) => labels[meshLabel] === 'disabled',
+  );
+  const inMesh = { key: meshLabel, operator: 'NotIn', values: ['disabled'] };
+  return {
+    metadata: { name, namespace },
+    podSelector: hasOptedOut ? { matchExpressions: [inMesh] } : {},
+    mode: 'Audit',
+    notes: ['All other pods, also future ones: nobody may call them until they have a policy.'],
+    rules: [],
+  };
+}
+
+/** Returns a name that no policy has yet, and takes it. */
+function claim(names: Set<string>, wanted: string): string {
+  let name = wanted;
+  for (let number = 2; names.has(name); number++) name = `${wanted}-${number}`;
+  names.add(name);
+  return name;
+}

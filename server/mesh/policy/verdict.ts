@@ -1,12 +1,14 @@
 import type { Labels } from '../../../common/kube/kube-object.ts';
 import type { TrustDomain } from '../../../common/spiffe/trust-domain.ts';
 import {
+  anyAddress,
   plaintextCaller,
   ruleAllows,
   selectPolicies,
   type Access,
 } from '../../../mesh/policy/decision.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
+import { requestOf } from '../../../mesh/connections/requests.ts';
 import type { Pod } from '../model/facts.ts';
 import { foreignDomainsOf } from '../model/federation.ts';
 import type { MeshObjects } from '../model/mesh-objects.ts';
@@ -14,8 +16,9 @@ import { stableName, namespaceOf } from '../observations/fact.ts';
 import type { ObservationMirror } from '../observations/observation-mirror.ts';
 import type { Connection } from '../report/connection-log.ts';
 import type { CallerIndex } from './caller-index.ts';
-import { callerText } from './policy-text.ts';
-import type { Policy, PolicySet } from './policy-set.ts';
+import { isDefaultDeny } from './policy-mistakes.ts';
+import { flowText, requestRuleOf } from './policy-text.ts';
+import { policyName, type Policy, type PolicySet } from './policy-set.ts';
 import { findEnforcementGap } from './policy-status.ts';
 
 /** The parts of a cluster's mesh that verdicts depend on. */
@@ -39,13 +42,15 @@ interface Call extends Access {
   readonly labels: Labels;
 }
 
-/** Evaluates a call against the policies of the called namespace. Returns undefined if none selects the pod and the caller is not foreign. */
+/** Evaluates a call against the policies of the called namespace. Returns undefined if none selects the pod, and the caller is neither foreign nor blocked. */
 export function judgeCall(
   { callers, trustDomain }: Pick<JudgedMesh, 'callers' | 'trustDomain'>,
   policies: readonly Policy[],
   call: Call,
 ): PolicyVerdict | undefined {
   const { caller, namespace, labels, port, request } = call;
+  if (callers.blocked.has(caller))
+    return { outcome: 'denied', message: `${caller} is blocked; "mesh unblock" lifts that` };
   const selecting = selectPolicies(policies, labels);
   const enforcing = selecting.filter(({ isEnforcing }) => isEnforcing);
   if (enforcing.length === 0 && foreignDomainsOf(trustDomain, [caller]).length > 0)
@@ -56,24 +61,32 @@ export function judgeCall(
     };
   const deciding = enforcing.length > 0 ? enforcing : selecting;
   if (deciding.length === 0) return undefined;
-  for (const { name, rules } of deciding) {
-    const index = rules.findIndex((rule) => ruleAllows(rule, call));
-    const limit = request === undefined && rules[index]?.http ? ', for some requests' : '';
-    if (index >= 0)
-      return {
-        outcome: 'allowed',
-        message: `by rules[${index}] of policy ${namespace}/${name}${limit}`,
-      };
+  for (const policy of deciding) {
+    const index = policy.rules.findIndex((rule) => ruleAllows(rule, call));
+    const rule = policy.rules[index];
+    if (rule === undefined) continue;
+    const limits = [
+      request === undefined && rule.http ? ', for some requests' : '',
+      call.address === anyAddress && !rule.callers.includes(caller)
+        ? ', if the client is in its cidrs'
+        : '',
+    ];
+    const message = `by rules[${index}] of policy ${policyName(policy, namespace)}${limits.join('')}`;
+    return { outcome: 'allowed', message };
   }
-  const listed = deciding.slice(0, maxNames).map(({ name }) => `${namespace}/${name}`);
-  const more = deciding.length > maxNames ? [`${deciding.length - maxNames} more`] : [];
+  // A new rule belongs into the workload's own policy, if it has one.
+  const named = deciding.every(isDefaultDeny)
+    ? deciding
+    : deciding.filter((one) => !isDefaultDeny(one));
+  const listed = named.slice(0, maxNames).map((one) => policyName(one, namespace));
+  const more = named.length > maxNames ? [`${named.length - maxNames} more`] : [];
   const names = [...listed, ...more].join(' or ');
-  const [method, path] = request?.split(' ') ?? [];
-  const http =
-    request === undefined
-      ? ''
-      : `, http: [{ methods: [${method}], pathPrefix: ${path?.endsWith(':') ? `'${path}'` : path} }]`;
-  const rule = `{ from: [${callerText(callers.callerFor(caller, namespace))}], ports: [${port}]${http} }`;
+  const http = request === undefined ? undefined : requestRuleOf(request);
+  const rule = flowText({
+    from: [callers.callerFor(caller, namespace)],
+    ports: [port],
+    http: http && [http],
+  });
   const advice =
     caller === plaintextCaller
       ? `make the call mTLS; or, to admit every plaintext client, add ${rule}`
@@ -87,20 +100,17 @@ export function judgeCall(
 /** Evaluates a call to a running pod, whose sidecar may not enforce the verdict. */
 export function judgePodCall(
   mesh: JudgedMesh,
-  caller: string,
   pod: Pod,
-  port: number,
-  request?: string,
+  access: Access,
 ): PolicyVerdict | undefined {
   const { namespace, labels, sidecar } = pod;
+  const { port } = access;
   const isHttpPort = sidecar?.httpPorts.includes(port);
   const verdict = judgeCall(mesh, mesh.policies.of(namespace), {
-    caller,
+    ...access,
     namespace,
     labels,
-    port,
     isHttpPort,
-    request,
   });
   const gap = hasPort(sidecar?.excludedPorts ?? [], port)
     ? `port ${port} bypasses the sidecar`
@@ -120,20 +130,18 @@ export function judgeConnection(
 ): PolicyVerdict | undefined {
   const { to, port, outcome } = connection;
   if (!['mtls', 'plain', 'denied', 'would_deny'].includes(outcome)) return undefined;
-  const caller = callerOf(connection);
+  const access = accessOf(connection);
   const pod = mesh.objects.pods.get(to.name);
-  if (pod !== undefined) return judgePodCall(mesh, caller, pod, port, requestOf(connection));
+  if (pod !== undefined) return judgePodCall(mesh, pod, access);
   const namespace = namespaceOf(to.name);
   const workload = mesh.observations.find('workload', stableName(to.workload));
   return (
     workload &&
     judgeCall(mesh, mesh.policies.of(namespace), {
-      caller,
+      ...access,
       namespace,
       labels: workload.labels,
-      port,
       isHttpPort: workload.httpPorts.includes(port),
-      request: requestOf(connection),
     })
   );
 }
@@ -142,9 +150,11 @@ export function callerOf({ from }: Connection): string {
   return from.spiffe_id || plaintextCaller;
 }
 
-/** Returns the method and the start of the path if a sidecar reported a request, and not a connection. */
-export function requestOf({ outcome, detail }: Connection): string | undefined {
-  return (outcome === 'denied' || outcome === 'would_deny') && detail !== '' ? detail : undefined;
+/** A public address is not recorded. Such a call is taken to come from a rule's networks, unless a sidecar has denied it. */
+export function accessOf(connection: Connection): Access {
+  const { from, port, outcome } = connection;
+  const address = from.address ?? (outcome === 'denied' ? undefined : anyAddress);
+  return { caller: callerOf(connection), address, port, request: requestOf(connection) };
 }
 
 const maxNames = 8;

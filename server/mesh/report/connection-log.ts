@@ -16,6 +16,8 @@ interface End {
   readonly name: string;
   readonly workload: string;
   readonly spiffe_id: string;
+  /** Of a plaintext caller, unless it is public. It is matched against the `cidrs` of policies, and no report shows it. */
+  readonly address?: string;
 }
 
 export interface Connection extends Pick<
@@ -75,7 +77,7 @@ export class ConnectionLog {
       known !== undefined && known.kind !== 'unknown'
         ? known
         : endOf(owner ?? this.#objects.findWorkloadById(total.peer_id), total.peer_id);
-    const [from, to] = isOutbound(outcome) ? [own, other] : [other, own];
+    const [from, to] = isOutbound(outcome) ? [own, other] : [withAddress(other, total), own];
     const connection = {
       from,
       to,
@@ -121,6 +123,10 @@ export class ConnectionLog {
       owner.isExternal && peerId !== '' && !this.#objects.idsOf(owner).includes(peerId);
     return isOther || owner.createdMs > lastSeenMs ? undefined : owner;
   }
+}
+
+function withAddress(caller: End, { address, peer_id: peerId }: ConnectionTotal): End {
+  return peerId === '' && address !== '' ? { ...caller, address } : caller;
 }
 
 function endOf(owner: Pod | Service | undefined, spiffeId: string): End {

@@ -131,7 +131,22 @@ function directVerdict(mesh: Mesh, from: Pod, address: string, backend: Backend)
     (ids.length === 0 ? `registration gives pod ${pod.key} no identity` : undefined);
   const decision =
     reason === undefined ? { kind: 'mtls' as const, ids } : { kind: 'plain' as const, reason };
-  return verdictOf(mesh, from, { address, port, backends: [backend], decision, service: pod });
+  const verdict = verdictOf(mesh, from, {
+    address,
+    port,
+    backends: [backend],
+    decision,
+    service: pod,
+  });
+  const owner = objects.findOwner(address);
+  if (verdict.outcome !== 'mtls' || owner === pod || !pod.isExternal || owner?.kind !== 'pod')
+    return verdict;
+  // The programs of one machine share its address, and the table has the identity of only one of them.
+  const accepted = `${objects.idsOf(from).join(' or ')} must accept ${ids.join(', ')}`;
+  return {
+    outcome: 'mtls',
+    message: `${accepted}; ${owner.key} has the same address, and a caller with redirect rules accepts only that workload's identity`,
+  };
 }
 
 function verdictOf(mesh: Mesh, from: Pod, call: Call): Verdict {

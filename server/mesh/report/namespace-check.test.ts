@@ -85,7 +85,7 @@ test('mesh status and mesh check list the UDP ports of a strict pod as unprotect
     const { out } = await run('mesh status $SOCKET');
     assert.match(
       out,
-      /orders-1: .*\n {2}accepts plain clients on ports 443\n {2}unprotected, .*: UDP 8125\n/,
+      /orders-1: .*\n {2}accepts plaintext clients on ports 443\n {2}unprotected, .*: UDP 8125\n/,
     );
     assert.match(out, /With unprotected UDP or SCTP ports: 1\./);
     assert.match(

@@ -1,0 +1,49 @@
+import { messageOf } from '../../../common/errors/spiffe-error.ts';
+import type { ClusterMesh } from '../cluster-mesh.ts';
+import type { Pod } from '../model/facts.ts';
+import { plainAccess } from '../report/pod-mesh-status.ts';
+
+type Note = Readonly<Record<'cluster' | 'pod' | 'message', string>>;
+
+/** Says how far the present blocks have come, and where `spiffeId` can get around them. `isPending` is true if waiting may help. */
+export async function blockReport(meshes: readonly ClusterMesh[], spiffeId: string) {
+  const [unreached, plaintext, holders]: [Note[], Note[], Note[]] = [[], [], []];
+  let [acknowledged, isPending] = [0, false];
+  for (const mesh of meshes) {
+    const cluster = mesh.name;
+    await Promise.all([mesh.refresh(), mesh.observations.sync('all')]).catch((error: unknown) =>
+      unreached.push({
+        cluster,
+        pod: '',
+        message: `pods may be missing here: ${messageOf(error)}`,
+      }),
+    );
+    const pods = [...mesh.meshStatuses()].map(([pod]) => pod);
+    for (const pod of pods.sort((a, b) => (a.key < b.key ? -1 : 1))) {
+      const note = (message: string) => ({ cluster, pod: pod.key, message });
+      if (plainAccess(pod) !== '') plaintext.push(note(plainAccess(pod)));
+      if (mesh.objects.idsOf(pod).includes(spiffeId)) holders.push(note(pod.workload));
+      // The sidecar of a compromised pod proves nothing, and may have lost its agent with its identity.
+      else if (pod.sidecar !== undefined && mesh.sidecars.needsProof(pod)) {
+        const gap = findGap(mesh, pod);
+        if (gap === undefined) acknowledged++;
+        else unreached.push(note(gap.message));
+        isPending ||= gap?.reason === 'Pending';
+      }
+    }
+  }
+  return {
+    isPending,
+    acknowledged,
+    unreached: unreached.slice(0, maxListed),
+    plaintext: plaintext.slice(0, maxListed),
+    holders: holders.slice(0, maxListed),
+  };
+}
+
+function findGap({ sidecars }: ClusterMesh, pod: Pod) {
+  if (pod.sidecar?.protocol !== 1) return sidecars.findMissingBlocks(pod);
+  return { reason: 'NotEnforced', message: 'the sidecar is too old for blocks; restart the pod' };
+}
+
+const maxListed = 1_000;

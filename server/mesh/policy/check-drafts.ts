@@ -1,0 +1,42 @@
+import type { MeshPolicy } from '../../../mesh/policy/resource.ts';
+import { checkPolicies } from './check-policies.ts';
+import { policyName, resolvePolicy } from './policy-set.ts';
+import type { JudgedMesh } from './verdict.ts';
+
+/** Checks the policies of a file, of either kind, in each namespace that they concern. */
+export function checkDrafts(mesh: JudgedMesh, given: readonly MeshPolicy[], sinceMs: number) {
+  const { callers, objects, policies } = mesh;
+  // Keep the last of two policies with the same name, as kubectl would.
+  const drafts = [...new Map(given.map((one) => [`${one.namespace}/${one.name}`, one])).values()];
+  const appliesIn = (name: string, { namespace, namespaceSelector: selector }: MeshPolicy) =>
+    selector === undefined ? namespace === name : callers.isSelected(name, selector);
+  const isInMesh = (name: string) =>
+    objects.namespaces.get(name)?.mode !== undefined ||
+    [...objects.podsByNamespace.of(name)].some(({ sidecar }) => sidecar !== undefined);
+  const namespaces = new Set(
+    drafts.flatMap(({ namespace, name, namespaceSelector: selector }) =>
+      selector === undefined
+        ? [namespace]
+        : [...callers.namespacesMatching(selector), ...policies.selectedBy(name)].filter(isInMesh),
+    ),
+  );
+  const clusterWide = drafts.filter(({ namespace }) => namespace === '').map(({ name }) => name);
+  const effective = new Set<string>();
+  const checks = [...namespaces].map((namespace) => {
+    const resolved = drafts
+      .filter((one) => appliesIn(namespace, one))
+      .map((one) => resolvePolicy(one, callers, namespace));
+    const check = checkPolicies(mesh, namespace, resolved, sinceMs, clusterWide);
+    for (const policy of check.effective) effective.add(policyName(policy, namespace));
+    return check;
+  });
+  const idle = drafts
+    .map(({ name, namespace }) => policyName({ name, isClusterWide: namespace === '' }, namespace))
+    .filter((name) => !effective.has(name))
+    .map((name) => `policy ${name}: podSelector matches no pod with a sidecar`);
+  return {
+    namespaces: [...namespaces],
+    cutOff: checks.flatMap((check) => check.cutOff),
+    warnings: [...new Set([...idle, ...checks.flatMap((check) => check.warnings)])],
+  };
+}

@@ -1,0 +1,77 @@
+import { selectPolicies } from '../../../mesh/policy/decision.ts';
+import { meshLabel } from '../../../mesh/webhook/pod-spec.ts';
+import type { Pod, Service } from '../model/facts.ts';
+import type { MeshObjects } from '../model/mesh-objects.ts';
+import { policyName, type Policy } from './policy-set.ts';
+
+/** Returns a warning for each part of a valid policy that does not do what it seems to. `pods` are those that it selects. */
+export function findMistakes(
+  objects: MeshObjects,
+  policy: Policy,
+  pods: readonly Pod[],
+  policiesOf: (namespace: string) => readonly Policy[],
+): string[] {
+  return [
+    ...findStars(policy),
+    ...findServicePorts(objects, policy, pods),
+    ...findSilentAudit(policy, pods, policiesOf),
+  ];
+}
+
+function findStars({ rules }: Policy): string[] {
+  return rules.flatMap(({ http = [] }, index) =>
+    http.some((one) => one.path_prefix.includes('*'))
+      ? `rules[${index}] has * in a pathPrefix, where it matches only a star; a prefix covers all paths below it, and {*} in path matches one segment`
+      : [],
+  );
+}
+
+function findServicePorts(objects: MeshObjects, { rules }: Policy, pods: readonly Pod[]): string[] {
+  const services = [...new Set(pods.flatMap((pod) => objects.servicesOf(pod)))];
+  const declared = pods.flatMap(({ ports }) => ports);
+  const targetOf = ({ target }: Service['ports'][number]) =>
+    declared.find(({ name }) => name === target)?.port ?? target;
+  const real = new Set([
+    ...declared.map(({ port }) => port),
+    ...services.flatMap(({ ports }) => ports.map(targetOf)),
+  ]);
+  const named = new Set(rules.flatMap(({ ports }) => ports));
+  return services
+    .flatMap(({ key, ports }) =>
+      ports
+        .filter(({ port }) => named.has(port) && !real.has(port))
+        .map(
+          (one) =>
+            `${one.port} is a port of Service ${key}, but rules need the pod's port, ${targetOf(one)}`,
+        ),
+    )
+    .sort();
+}
+
+function findSilentAudit(
+  policy: Policy,
+  pods: readonly Pod[],
+  policiesOf: (namespace: string) => readonly Policy[],
+): string[] {
+  if (policy.isEnforcing || isDefaultDeny(policy)) return [];
+  for (const { key, namespace, labels } of pods.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {
+    const other = selectPolicies(policiesOf(namespace), labels).find((one) => one.isEnforcing);
+    if (other !== undefined)
+      return [
+        `in mode Audit it neither allows nor reports calls to pod ${key}, which the enforcing policy ${policyName(other, namespace)} selects`,
+      ];
+  }
+  return [];
+}
+
+/** Returns true for a policy without rules that selects every pod with a sidecar. It is meant to stand beside the others. */
+export function isDefaultDeny(policy: Policy): boolean {
+  return policy.rules.length === 0 && selectsAll(policy);
+}
+
+export function selectsAll({ selector }: Policy): boolean {
+  return selector.every(
+    ({ key, operator, values }) =>
+      key === meshLabel && operator === 'NotIn' && values.join() === 'disabled',
+  );
+}

@@ -1,0 +1,222 @@
+/** Finds the rules that a workload lacks: for its own members, for the calls that it accepted, and for its published ports. */
+import {
+  plaintextCaller,
+  ruleAllows,
+  selectPolicies,
+  type Access,
+  type ResolvedRule,
+} from '../../../mesh/policy/decision.ts';
+import { networkContains } from '../../../mesh/policy/networks.ts';
+import type { PolicyCaller } from '../../../mesh/policy/resource.ts';
+import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
+import type { ClusterMesh } from '../cluster-mesh.ts';
+import { stableName } from '../observations/fact.ts';
+import type { Connection } from '../report/connection-log.ts';
+import type { ObservedWorkload } from './observed-workloads.ts';
+import type { Policy } from './policy-set.ts';
+import { flowText, requestRuleOf, type RuleDraft } from './policy-text.ts';
+import { accessOf, callerOf } from './verdict.ts';
+import { kindOf } from './workload-selector.ts';
+
+type Mesh = Pick<ClusterMesh, 'objects' | 'callers'>;
+
+interface RuleContext {
+  readonly namespace: string;
+  readonly workloads: readonly ObservedWorkload[];
+  /** The policies whose rules need no repetition. */
+  readonly policies: readonly Policy[];
+  readonly keepsPublishedPorts: boolean;
+}
+
+export function suggestRules(
+  mesh: Mesh,
+  workload: ObservedWorkload,
+  context: RuleContext,
+): { rules: RuleDraft[]; warnings: string[] } {
+  const { namespace, policies } = context;
+  const { pods, labels, httpPorts } = workload;
+  /** Returns true if every pod of the workload has a rule among these policies that passes the test. */
+  const hasRule = (among: readonly Policy[], test: (rule: ResolvedRule) => boolean) =>
+    labels.every((one) => selectPolicies(among, one).some(({ rules }) => rules.some(test)));
+  const allows = (access: Access) =>
+    hasRule(policies, (rule) =>
+      ruleAllows(rule, { ...access, isHttpPort: httpPorts.includes(access.port) }),
+    );
+
+  const isGroup =
+    pods.length > 1 ||
+    kindOf(workload) === 'StatefulSet' ||
+    workload.calls.some(({ from }) => stableName(from.workload) === workload.name);
+  // A Deployment can be scaled at any time, whereas each further MeshWorkload has to be written.
+  const isSingle = !isGroup && pods.every(({ isExternal }) => isExternal);
+  const account = isSingle ? undefined : findOwnAccount(mesh, workload, context.workloads);
+  const members =
+    account === undefined ? [] : mesh.callers.callersOf({ serviceAccount: account }, namespace);
+  const lacksMembers = members.some(
+    (id) =>
+      !mesh.callers.blocked.has(id) &&
+      !hasRule(
+        policies,
+        (rule) => !rule.http && rule.ports.length === 0 && rule.callers.includes(id),
+      ),
+  );
+  const host = context.keepsPublishedPorts ? findHostRule(workload) : undefined;
+  const lacksHost = host?.ports.some(
+    (port) =>
+      !allows({
+        caller: plaintextCaller,
+        address: dockerGateway,
+        port: Number.parseInt(String(port), 10),
+      }),
+  );
+
+  const missing = workload.calls.filter((call) => {
+    const caller = callerOf(call);
+    if (members.includes(caller) || mesh.callers.blocked.has(caller)) return false;
+    return !allows(accessOf(call)) && !(host && isFromHost(workload, call));
+  });
+  const { plaintext = [], mtls = [] } = Object.groupBy(missing, (call) =>
+    callerOf(call) === plaintextCaller ? 'plaintext' : 'mtls',
+  );
+  // A caller that a rule lets connect lacks only some requests.
+  const { requests = [], connections = [] } = Object.groupBy(mtls, (call) =>
+    allows({ ...accessOf(call), request: undefined }) ? 'requests' : 'connections',
+  );
+  const callerFor = (call: Connection) => mesh.callers.callerFor(callerOf(call), namespace);
+  const observed = [
+    ...connectionRules(connections, callerFor),
+    ...requestRules(requests, callerFor),
+  ];
+  // Somebody may have removed such a caller on purpose.
+  const isEnforced = labels.some((one) =>
+    selectPolicies(policies, one).some(({ isEnforcing }) => isEnforcing),
+  );
+  const note =
+    'WARNING: these calls were accepted earlier, and an enforcing policy denies them now.';
+
+  return {
+    rules: [
+      ...observed.map((one) => (isEnforced ? { ...one, note, isWithheld: true } : one)),
+      ...(lacksMembers
+        ? [{ rule: { from: [{ serviceAccount: account }] }, note: 'Its own pods, on all ports.' }]
+        : []),
+      ...(host && lacksHost ? [{ rule: host, note: hostNote }] : []),
+      ...plaintextRules(plaintext),
+    ],
+    warnings:
+      account === undefined && isGroup && pods.length > 0
+        ? [
+            'its pods have no service account of their own, so they may call each other only as observed, and a port that they need rarely is denied. Give them one',
+          ]
+        : [],
+  };
+}
+
+/** Returns the service account of a workload, if no other uses it. Any new pod may get `default`, and a bare pod has no members. */
+function findOwnAccount(
+  { objects }: Mesh,
+  workload: ObservedWorkload,
+  all: readonly ObservedWorkload[],
+): string | undefined {
+  const [first] = workload.pods;
+  if (first === undefined || kindOf(workload) === 'Pod') return undefined;
+  const name = first.account.slice(first.namespace.length + 1);
+  const isOther = (other: string) => other !== '' && stableName(other) !== workload.name;
+  const ids = objects.idsOf(first);
+  const isShared =
+    [...objects.podsByNamespace.of(first.namespace)].some(
+      (pod) => (pod.account === first.account) === isOther(pod.workload),
+    ) ||
+    // A job that uses the account may not run now.
+    all.some(({ calls }) =>
+      calls.some(({ from }) => ids.includes(from.spiffe_id) && isOther(from.workload)),
+    );
+  return name === 'default' || isShared ? undefined : name;
+}
+
+/** Callers that used the same ports share a rule. */
+function connectionRules(
+  calls: readonly Connection[],
+  callerFor: (call: Connection) => PolicyCaller,
+): RuleDraft[] {
+  const grants = [...Map.groupBy(calls, (call) => flowText(callerFor(call)))]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, group]) => ({ from: group.slice(0, 1).map(callerFor), ports: portsOf(group) }));
+  return [...Map.groupBy(grants, ({ ports }) => ports.join()).values()].flatMap((group) =>
+    chunks(
+      group.flatMap(({ from }) => from),
+      maxCallersPerRule,
+    ).map((from) => ({ rule: { from, ports: group[0]?.ports } })),
+  );
+}
+
+function requestRules(
+  calls: readonly Connection[],
+  callerFor: (call: Connection) => PolicyCaller,
+): RuleDraft[] {
+  const groups = Map.groupBy(calls, (call) => `${flowText(callerFor(call))} ${call.port}`);
+  return [...groups]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, group]) => {
+      const items = [...new Set(group.map(({ detail }) => detail))].sort().map(requestRuleOf);
+      const rule = { from: group.slice(0, 1).map(callerFor), ports: portsOf(group) };
+      if (items.every((item) => item !== undefined && ('path' in item || 'pathPrefix' in item)))
+        return { rule: { ...rule, http: items } };
+      const note =
+        'WARNING: not every path of this caller is known. This rule would allow all its requests.';
+      return { rule, note, isWithheld: true };
+    });
+}
+
+function plaintextRules(calls: readonly Connection[]): RuleDraft[] {
+  if (calls.length === 0) return [];
+  const names = new Set(calls.map(({ from }) => from.workload || 'unknown clients'));
+  const more = names.size > maxNames ? ` and ${names.size - maxNames} more` : '';
+  const note = `WARNING: plaintext calls came from ${[...names].sort().slice(0, maxNames).join(', ')}${more}. This rule would admit every plaintext client, unless you add cidrs.`;
+  const rule = { from: [{ plaintext: true }], ports: portsOf(calls) };
+  return [{ rule, note, isWithheld: true }];
+}
+
+/** A published port of a Compose service is permissive. The host's calls arrive from a gateway, whose network may differ at each start. */
+function findHostRule(workload: ObservedWorkload) {
+  const ranges = workload.pods.flatMap(
+    ({ isExternal, sidecar }) => (isExternal && sidecar?.permissivePorts) || [],
+  );
+  if (ranges.length === 0) return undefined;
+  const ports = new Set(
+    ranges.map(([first, last]) => (first === last ? first : `${first}-${last}`)),
+  );
+  const outsidePools = workload.calls
+    .flatMap((call) => (isFromHost(workload, call) && call.from.address) || [])
+    .filter((address) => !dockerPools.some((pool) => networkContains(pool, address)))
+    .map((address) => `${address}/${address.includes(':') ? 128 : 32}`);
+  const cidrs = [...dockerPools, ...new Set(outsidePools.sort())].slice(0, maxCidrs);
+  return { from: [{ plaintext: true, cidrs }], ports: [...ports] };
+}
+
+function isFromHost({ pods }: ObservedWorkload, { from, port, outcome }: Connection): boolean {
+  return (
+    outcome === 'plain' &&
+    from.kind === 'unknown' &&
+    from.address !== undefined &&
+    pods.some(({ sidecar }) => hasPort(sidecar?.permissivePorts ?? [], port))
+  );
+}
+
+function portsOf(calls: readonly Connection[]): number[] {
+  return [...new Set(calls.map(({ port }) => port))].sort((a, b) => a - b);
+}
+
+function chunks<T>(items: readonly T[], size: number): T[][] {
+  return [...Map.groupBy(items, (_, index) => Math.floor(index / size)).values()];
+}
+
+/** The addresses from which Docker makes networks by default. */
+const dockerPools = ['172.16.0.0/12', '192.168.0.0/16'];
+const dockerGateway = '172.17.0.1';
+const hostNote =
+  'The published ports, for the host and any other plaintext client in these networks.';
+const maxNames = 100;
+/** As in the CRD. */
+const maxCallersPerRule = 256;
+const maxCidrs = 64;
