@@ -143,7 +143,7 @@ JWT-SVIDs           : 0
 Attested callers    : 0
 SDS streams         : 0
 
-If the server went away now:
+If the server became unreachable now:
   domain.test
     the first workload loses its identity at 2026-01-01T00:30:00Z (in 30m0s)
     it is spiffe://domain.test/web, of 3 identities in use

@@ -43,7 +43,7 @@ function statusText(answer: GetStatusResponse, nowMs: number): string {
   ]);
   const horizons = answer.horizons.map((horizon) => horizonText(horizon, nowMs));
   if (horizons.length === 0) return rows;
-  return [rows, '\nIf the server went away now:\n', ...horizons].join('');
+  return [rows, '\nIf the server became unreachable now:\n', ...horizons].join('');
 }
 
 function horizonText(horizon: GetStatusResponse['horizons'][number], nowMs: number): string {

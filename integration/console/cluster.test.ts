@@ -202,7 +202,7 @@ suite(
       await operator.follow('ClusterSPIFFEID/payouts');
       await operator.sees('', /Nmae.* Written by kubectl/);
       await inspect('resource');
-      await operator.follow('Partners', 'supplier.test');
+      await operator.follow('Federation', 'supplier.test');
       await operator.sees('', /Fetch fails.*ClusterFederatedTrustDomain\/supplier/);
       await operator.inspect('partner');
     });

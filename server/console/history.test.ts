@@ -3,7 +3,7 @@ import { test, type TestContext } from 'node:test';
 import { FakeClock } from '../../testkit/fake-clock.ts';
 import { memoryDatastore } from '../../testkit/database/memory-datastore.ts';
 import { entryOf } from '../../testkit/database/registration.ts';
-import { History } from './history.ts';
+import { History, makesHistory } from './history.ts';
 import { link } from './wording.ts';
 
 const web = { ...entryOf('web'), createdAtMs: 1, revisionNumber: 0 };
@@ -75,4 +75,17 @@ test('History skips a row from a newer server and still loads the others', async
   a.entryChanged(web, undefined);
   await exchange(a, later);
   assert.deepEqual(summaries(later), ['Entry deleted by ?']);
+});
+
+test('History records who blocked and unblocked an identity, but not a call that changed nothing', (t) => {
+  const { a } = startServers(t);
+  for (const [method, count] of [
+    ['BlockIdentity', 1],
+    ['BlockIdentity', 0],
+    ['UnblockIdentity', 1],
+  ] as const) {
+    assert.ok(makesHistory(method));
+    a.audited(call(method, { spiffe_id: web.spiffeId, count }), 0);
+  }
+  assert.deepEqual(summaries(a).sort(), ['Blocked by ada', 'Unblocked by ada']);
 });

@@ -87,6 +87,16 @@ export class History {
         what: `Attested by ${field('attestor')}`,
         who: 'the agent',
       });
+    } else if (method.endsWith('Identity')) {
+      if (line['count'] === 0) return;
+      const what = method === 'BlockIdentity' ? 'Blocked' : 'Unblocked';
+      this.#add({
+        key: randomUUID(),
+        lane: 'other',
+        about: identityLink(field('spiffe_id')),
+        what,
+        who,
+      });
     } else if (method.endsWith('Agent')) {
       this.#add({
         key: randomUUID(),
@@ -126,7 +136,7 @@ export class History {
 
 /** Returns true for the methods whose audit lines `History` needs. */
 export function makesHistory(method: string): boolean {
-  return /^(Batch(Create|Update|Set|Delete)|(Attest|Ban|Delete)Agent|Prepare|Activate|Taint|Revoke\w+Authority|AppendBundle)/.test(
+  return /^(Batch(Create|Update|Set|Delete)|(Attest|Ban|Delete)Agent|Prepare|Activate|Taint|Revoke\w+Authority|AppendBundle|(B|Unb)lockIdentity)/.test(
     method,
   );
 }
@@ -149,7 +159,7 @@ const fieldNames = {
   spiffeId: 'SPIFFE ID',
   parentId: 'parent ID',
   selectors: 'selectors',
-  federatesWith: 'partners',
+  federatesWith: 'federated trust domains',
   dnsNames: 'DNS names',
   x509SvidTtlSeconds: 'X509-SVID TTL',
   jwtSvidTtlSeconds: 'JWT-SVID TTL',

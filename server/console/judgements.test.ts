@@ -109,6 +109,7 @@ async function startWorld(t: TestContext, upMs = dayMs) {
     relationships: () => [],
     findFetch: () => undefined,
     reports: new AgentReports(),
+    blocks: { all: new Map() },
     history: new History(clock),
   };
   const report = (more: object = {}) =>
@@ -117,6 +118,7 @@ async function startWorld(t: TestContext, upMs = dayMs) {
   return {
     ...world,
     entries,
+    sources,
     report,
     mesh: meshes[0]!,
     called: (address: string, outcome: string, agoMs = 0, port = 8080, pod = 'shop/orders-1') =>
@@ -446,4 +448,69 @@ test('the console approves enforcing only if no observed call would be denied, e
 test('shell quotes each value as a single shell word', () => {
   const name = `a'b $(echo c) "d";`;
   assert.equal(execFileSync('sh', ['-c', shell`printf %s ${name}`], { encoding: 'utf8' }), name);
+});
+
+test('the console stops alerting for a failure whose pod is gone, and for a denial that a policy now allows', async (t) => {
+  const { called, page, put, remove, clock, mesh } = await startWorld(t);
+  const alerts = async () =>
+    (await page('/')).match(/"state":"(Denied|Port closed)"/g)?.length ?? 0;
+  put(meshPod('shop/cart-1', { address: '10.0.0.4' }));
+  await clock.advance(2_000);
+  mesh.policies.set('shop/orders', meshPolicy('shop/orders', []));
+  called('10.0.0.2', 'denied');
+  called('10.0.0.2', 'port_closed', 0, 8080, 'shop/cart-1');
+  assert.equal(await alerts(), 2);
+  remove('Pod', 'shop/cart-1');
+  await clock.advance(100);
+  assert.equal(await alerts(), 1);
+  mesh.policies.set('shop/orders', meshPolicy('shop/orders', [{ from: [{ plaintext: true }] }]));
+  assert.equal(await alerts(), 0);
+});
+
+test("the console's map has one caller for a CronJob, and none of a deleted namespace", async (t) => {
+  const { called, page, put, remove, clock } = await startWorld(t);
+  for (const at of [4, 5]) {
+    const ownerReferences = [{ kind: 'Job', name: `sweep-2900000${at}`, controller: true }];
+    put(meshPod(`shop/sweep-${at}`, { address: `10.0.0.${at}`, metadata: { ownerReferences } }));
+  }
+  await clock.advance(2_000);
+  for (const at of [3, 4, 5]) called(`10.0.0.${at}`, 'plain');
+  remove('Pod', 'old/cron-1');
+  remove('Namespace', 'old');
+  await clock.advance(100);
+  const traffic = await page('/traffic');
+  const [map] = (JSON.parse(traffic) as Answer).sheet?.sections ?? [];
+  assert.deepEqual(
+    map?.map?.map(({ from }) => from),
+    [{ kind: 'workload', id: 'prod/shop/CronJob/sweep', name: 'shop/sweep' }],
+  );
+  assert.match(traffic, /Plain, namespace deleted/);
+  assert.match(await page('/workload', 'id=prod/shop/CronJob/sweep'), /sweep-4/);
+});
+
+test("the console shows a policy's rules, and proposes one rule for a denied request", async (t) => {
+  const { page, mesh, clock } = await startWorld(t);
+  mesh.policies.set(
+    'shop/orders',
+    meshPolicy('shop/orders', [{ from: [{ namespace: 'old' }], ports: ['1-9'] }]),
+  );
+  const denial = { address: '10.0.0.2', outcome: 'denied', detail: 'GET /a' };
+  mesh.connections.add('uid-n1', { ...webToOrders(denial), last_seen_ms: clock.now() });
+  const policies = await page('/policies');
+  assert.ok(policies.includes(JSON.stringify('{ from: [{ namespace: old }], ports: ["1-9"] }')));
+  const id = /"kind":"call","id":"([^"]+)"/.exec(policies)?.[1] ?? '';
+  const proposals = (await page('/call', `id=${encodeURIComponent(id)}`)).match(/add \{[^"]*/g);
+  assert.deepEqual([proposals?.length, new Set(proposals).size], [2, 1]);
+});
+
+test('the console lists a blocked identity, but not to the viewer of another namespace', async (t) => {
+  const { page, sources } = await startWorld(t);
+  const spiffeId = parseSpiffeId('spiffe://example.test/leaked');
+  sources.blocks.all = new Map([
+    [spiffeId, { spiffeId, createdAtMs: 1, x509ExpiryMs: 2, jwtExpiryMs: 2 }],
+  ]);
+  assert.match(await page('/policies'), /Which identities are blocked.*leaked/);
+  assert.match(await page('/identity', `id=${spiffeId}`), /"state":"Blocked"/);
+  const viewer = { name: 'ada', sees_all: false, namespaces: ['prod/shop'] };
+  assert.doesNotMatch(await page('/policies', '', viewer), /leaked/);
 });

@@ -224,7 +224,7 @@ test('status shows the outage horizon, and the agent logs it when the server bec
   const { stdout } = await admin('status');
   assert.match(
     stdout,
-    /If the server went away now:\n {2}demo\.test\n {4}the first workload loses/,
+    /If the server became unreachable now:\n {2}demo\.test\n {4}the first workload loses/,
   );
 
   const metrics = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();

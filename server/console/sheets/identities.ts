@@ -41,14 +41,23 @@ export function identity(survey: Survey, pageQuery: PageQuery): Sheet | undefine
     ({ newest: { from, to } }) => from.spiffe_id === id || to.spiffe_id === id,
   );
   const history = historyList(pageQuery, survey, ({ about }) => about.id === id);
+  const block = survey.blocks.find(({ spiffeId }) => spiffeId === id);
   const hasTraces =
-    survey.seesAll && id !== '' && (calls.length > 0 || history.table !== undefined);
+    survey.seesAll &&
+    id !== '' &&
+    (block !== undefined || calls.length > 0 || history.table !== undefined);
   if (entries.length === 0 && !hasTraces) return undefined;
   const reached = new Set([...new Set(entries.map(survey.reach))].flatMap((some) => [...some]));
   const agents = survey.agents.filter((one) => reached.has(one));
   const isStray = (entry: RegistrationEntry) =>
     entry.origin?.nodes === undefined && survey.reach(entry).size === 0;
   const assess = () => {
+    if (block !== undefined)
+      return verdict(
+        'warn',
+        'Blocked',
+        'Sidecars refuse it, and the server signs nothing for it. “mesh unblock” lifts that.',
+      );
     if (entries.length === 0)
       return verdict('quiet', 'Not registered', 'No entry has this SPIFFE ID now.');
     if (reached.size > 0)

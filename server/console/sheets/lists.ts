@@ -33,7 +33,7 @@ export function workloadList(
     columns: {
       Workload: ([pod]) => pod.workload,
       State: ([pod]) => badge(pod.verdict),
-      Pods: (group) => String(group.length),
+      Instances: (group) => String(group.length),
       Identity: (group) =>
         lines([...new Set(group.flatMap(({ ids }) => ids))].map(identityLink), 3),
       Why: ([pod]) => (pod.verdict.tone === 'good' ? '' : pod.verdict.reason),

@@ -56,7 +56,7 @@ export function overview(survey: Survey, pageQuery: PageQuery): Sheet {
       columns: {
         What: ({ what }) => what,
         State: badge,
-        Pods: (one) => String(one.pods ?? ''),
+        Instances: (one) => String(one.pods ?? ''),
         Why: ({ reason }) => reason,
       },
     });
@@ -77,7 +77,7 @@ export function overview(survey: Survey, pageQuery: PageQuery): Sheet {
     },
     {
       ...list(
-        'Which pods should be in the mesh and are not?',
+        'Which workloads should be in the mesh and are not?',
         outside,
         hasMesh ? none : 'This server runs no mesh.',
       ),
@@ -116,6 +116,7 @@ export function overview(survey: Survey, pageQuery: PageQuery): Sheet {
 }
 
 function inventoryOf({ agents, identities, pods, seesAll, namespaces }: Survey): string {
+  const noun = pods.some(({ meshPod }) => meshPod?.isExternal) ? 'workload' : 'pod';
   const admitted = agents.filter(({ isAdmitted }) => isAdmitted);
   return [
     seesAll
@@ -123,7 +124,7 @@ function inventoryOf({ agents, identities, pods, seesAll, namespaces }: Survey):
       : `You see ${count(namespaces.length, 'namespace')}`,
     count(identities.size, 'identity', 'identities'),
     ...(pods.length > 0
-      ? [`${count(pods.filter(({ inMesh }) => inMesh?.tone === 'good').length, 'pod')} in the mesh`]
+      ? [`${count(pods.filter(({ inMesh }) => inMesh?.tone === 'good').length, noun)} in the mesh`]
       : []),
   ].join(' · ');
 }
@@ -222,6 +223,6 @@ function otherFindings({
         ]),
     ...named('Agent ', ownAgents),
     ...named('', [...failing, ...resources, ...authorities]),
-    ...named('Partner ', partners),
+    ...named('Trust domain ', partners),
   ].sort(bySeverity);
 }

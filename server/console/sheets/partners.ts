@@ -7,7 +7,7 @@ import { historyList, identityList, thingColumns, verdictOf } from './lists.ts';
 
 export function partners(survey: Survey, pageQuery: PageQuery): Sheet {
   return {
-    title: 'Partners',
+    title: 'Federation',
     search: 'Trust domain or state',
     sections: [foundFederatedDomains(survey, pageQuery)],
     commands: ['sigil-server federation list', 'sigil-server bundle list'],
@@ -16,7 +16,7 @@ export function partners(survey: Survey, pageQuery: PageQuery): Sheet {
 
 export function foundFederatedDomains(survey: Survey, pageQuery: PageQuery): Section {
   return pageQuery.list(
-    'Partners',
+    'Federated trust domains',
     pageQuery.search(survey.partners, ({ name, state }) => `${name} ${state}`),
     {
       empty: 'This trust domain federates with no other.',
@@ -49,7 +49,7 @@ export function partner(survey: Survey, pageQuery: PageQuery): Sheet | undefined
     ],
     sections: [
       pageQuery.list('Roots', roots, {
-        empty: 'None, so no X509-SVID of this partner is accepted.',
+        empty: 'None, so no X509-SVID of this trust domain is accepted.',
         columns: {
           Subject: ({ subject }) => subject,
           'Key ID': ({ subjectKeyId: code }) => ({ code }),

@@ -1,8 +1,11 @@
-import { policyStatus, type PolicyStatus } from '../../mesh/policy/policy-status.ts';
-import type { Sheet, Verdict } from '../sheet.ts';
+import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
+import type { Policy } from '../../mesh/policy/policy-set.ts';
+import { statusIn, type PolicyStatus } from '../../mesh/policy/policy-status.ts';
+import { flowText } from '../../mesh/policy/policy-text.ts';
+import type { Cell, Sheet, Verdict } from '../sheet.ts';
 import { assessEnforce } from '../survey/enforce.ts';
 import type { Survey } from '../survey/survey.ts';
-import { badge, lines, sentence, shell, verdict } from '../wording.ts';
+import { badge, identityLink, lines, sentence, shell, verdict } from '../wording.ts';
 import type { PageQuery } from './page-query.ts';
 import { callList } from './lists.ts';
 
@@ -18,13 +21,16 @@ export function policies(survey: Survey, pageQuery: PageQuery): Sheet {
     mesh.policies.of(name).map((policy) => ({
       link,
       policy,
-      status: once(() => policyStatus(mesh, policy, mesh.objects.podsByNamespace.of(name))),
+      rules: () => rulesOf(mesh, name, policy),
+      status: once(() => statusIn(mesh, name, policy)),
     })),
   );
   const shown = new Set(namespaces.map(({ link }) => link.id));
   const denied = survey.calls.filter(
     ({ newest, policy, namespaces: [, called = ''] }) =>
-      shown.has(called) && (newest.outcome === 'denied' || policy?.outcome === 'would_deny'),
+      shown.has(called) &&
+      (policy?.outcome === 'would_deny' ||
+        (newest.outcome === 'denied' && policy?.outcome === 'denied')),
   );
   return {
     title: 'Policies',
@@ -43,13 +49,22 @@ export function policies(survey: Survey, pageQuery: PageQuery): Sheet {
         empty: 'No namespace with pods has a MeshPolicy. See docs/mesh-policy.md.',
         columns: {
           Namespace: ({ link }) => link,
-          Policy: ({ policy }) => policy.name,
+          Policy: ({ policy }) =>
+            policy.isClusterWide ? lines([policy.name, 'ClusterMeshPolicy']) : policy.name,
           State: ({ status }) => badge(stateOf(status())),
           Workloads: ({ status }) => lines(status().workloads),
+          Allows: ({ rules }) => rules(),
           Warnings: ({ policy, status }) =>
             lines(
               [...policy.errors, ...findMissingProof(status()), ...status().warnings].map(sentence),
             ),
+        },
+      }),
+      pageQuery.list('Which identities are blocked?', survey.blocks, {
+        columns: {
+          'SPIFFE ID': ({ spiffeId }) => identityLink(spiffeId),
+          Since: ({ createdAtMs: atMs }) => ({ atMs }),
+          'Last X509-SVID expires': ({ x509ExpiryMs: atMs }) => (atMs === 0 ? 'Unknown' : { atMs }),
         },
       }),
       callList(pageQuery, 'Calls that are or would be denied', denied),
@@ -61,6 +76,19 @@ export function policies(survey: Survey, pageQuery: PageQuery): Sheet {
           shell`sigil-server mesh policy suggest -cluster ${mesh.name} -namespace ${name}`,
       ),
   };
+}
+
+/** Shows the rules as they were written. */
+function rulesOf(mesh: ClusterMesh, namespace: string, { name, isClusterWide }: Policy): Cell {
+  const rules: unknown = mesh.policies.findObject(isClusterWide ? '' : namespace, name)?.spec?.[
+    'rules'
+  ];
+  if (!Array.isArray(rules) || rules.length === 0) return 'Nobody';
+  const shortened = (text: string) => (text.length > 1_000 ? `${text.slice(0, 1_000)}…` : text);
+  return lines(
+    rules.map((rule) => ({ code: shortened(flowText(rule)) })),
+    16,
+  );
 }
 
 function stateOf({ conditions: [enforced, valid] }: PolicyStatus): Verdict {

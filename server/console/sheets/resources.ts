@@ -63,7 +63,10 @@ export function resource(survey: Survey, pageQuery: PageQuery): Sheet | undefine
     facts: [
       ['Cluster', found.cluster.name],
       ['Written by', lines(writers)],
-      ['Partner', federation ? link('partner', federation.relationship.trustDomain) : ''],
+      [
+        'Federated trust domain',
+        federation ? link('partner', federation.relationship.trustDomain) : '',
+      ],
     ],
     sections: [
       {

@@ -80,7 +80,7 @@ function phaseOf(survey: Survey): Rotation {
       awaited.length === 0
         ? 'Every agent has the new root'
         : `The new root has yet to reach ${count(awaited.length, 'agent')}`;
-    const reason = `It takes over by itself in ${span(activateAtMs(current) - nowMs)}. Partners need one refresh of the bundle, which cannot be seen from here.`;
+    const reason = `It takes over by itself in ${span(activateAtMs(current) - nowMs)}. Federated trust domains need one refresh of the bundle, which cannot be seen from here.`;
     return {
       verdict: verdict(awaited.length === 0 ? 'good' : 'warn', state, reason),
       step: 1,

@@ -1,4 +1,5 @@
 import { explainWithPolicies } from '../../mesh/policy/explain-policies.ts';
+import { accessOf } from '../../mesh/policy/verdict.ts';
 import { namespaceFindings } from '../../mesh/report/namespace-findings.ts';
 import type { Section, Sheet } from '../sheet.ts';
 import { nameOfEnd, type Call } from '../survey/calls.ts';
@@ -124,7 +125,9 @@ export function call(survey: Survey, pageQuery: PageQuery): Sheet | undefined {
     sections: [
       pageQuery.list(
         'What would a new call do?',
-        seesCalled && caller && called ? explainWithPolicies(mesh, caller, called) : [],
+        seesCalled && caller && called
+          ? explainWithPolicies(mesh, caller, called, accessOf(found.newest))
+          : [],
         {
           empty: seesCalled
             ? 'Unknown: one end is not a running pod or a Service of this cluster.'

@@ -53,7 +53,7 @@ export function workload(survey: Survey, pageQuery: PageQuery): Sheet | undefine
       ['Kind', pageQuery.id.split('/').at(-2) ?? ''],
       ['Namespace', link('namespace', worst.namespace, pod.namespace)],
       ['Registered as', lines([...ids].map(identityLink))],
-      ['Accepts plain clients on', meshPod ? plainAccess(meshPod) || 'no port' : ''],
+      ['Accepts plaintext on', meshPod ? plainAccess(meshPod) || 'no port' : ''],
       [
         'Labels',
         lines(

@@ -1,4 +1,6 @@
+import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
 import { knownConnections } from '../../mesh/observations/connections.ts';
+import { namespaceOf, stableName } from '../../mesh/observations/fact.ts';
 import { judgeConnection } from '../../mesh/policy/verdict.ts';
 import type { Connection } from '../../mesh/report/connection-log.ts';
 import type { Link, Verdict } from '../sheet.ts';
@@ -11,7 +13,6 @@ export type Call = Awaited<ReturnType<typeof surveyCalls>>[number];
 /** Aggregates pod connections by workload, port and outcome. */
 export async function surveyCalls(cluster: Cluster, nowMs: number) {
   const { mesh } = cluster;
-  const nameOf = (end: Connection['from']) => end.workload || end.name;
   const routeOf = ({ from, to, port }: Connection) => `${nameOf(from)} ${nameOf(to)} ${port}`;
   const securedMs = new Map<string, number>();
   const groups = new Map<string, Connection[]>();
@@ -28,7 +29,12 @@ export async function surveyCalls(cluster: Cluster, nowMs: number) {
     return id === '' ? 'Outside or unknown' : identityLink(id);
   };
   const calls = await mapYielding(groups, ([key, group]) => {
-    const newest = group[0] as Connection;
+    // A caller has a connection for each denied request. One that is still denied says most.
+    const denied = group.find(
+      (one) =>
+        mesh && isDenial(one) && (judgeConnection(mesh, one)?.outcome ?? 'allowed') !== 'allowed',
+    );
+    const newest = (denied ?? group[0]) as Connection;
     const { from, to, outcome, last_seen_ms: atMs } = newest;
     // A plaintext connection may stay open for as long as both of its pods run.
     const mayBeOpen = group.some((one) =>
@@ -40,13 +46,21 @@ export async function surveyCalls(cluster: Cluster, nowMs: number) {
       policy?.outcome === 'would_deny' && outcome === 'mtls'
         ? verdict('warn', 'Would be denied', sentence(policy.message))
         : (outcomes[outcome] ?? verdict('quiet', outcome));
-    const isPast =
+    const isDeleted = [from, to].some(
+      ({ name }) => name !== '' && !mesh?.objects.namespaces.has(namespaceOf(name)),
+    );
+    const isOld =
       found.tone === 'bad'
-        ? nowMs - atMs > (isReplaced ? recoveredFailureCountsMs : failureCountsMs)
+        ? nowMs - atMs > (isReplaced ? recoveredFailureCountsMs : failureCountsMs) ||
+          (!isDenial(newest) && group.every((one) => mesh && hasLostItsPods(mesh, one)))
         : !mayBeOpen && (isReplaced || nowMs - atMs > dayMs);
+    const isPast = isDeleted || isOld || (isDenial(newest) && denied === undefined);
     return {
       ...found,
-      ...(isPast && { tone: 'quiet' as const, state: `${found.state}, earlier` }),
+      ...(isPast && {
+        tone: 'quiet' as const,
+        state: `${found.state}, ${isDeleted ? 'namespace deleted' : 'earlier'}`,
+      }),
       link: link('call', `${cluster.name} ${key}`.trim(), 'Why?'),
       from: shown(from),
       to: shown(to),
@@ -62,6 +76,21 @@ export async function surveyCalls(cluster: Cluster, nowMs: number) {
     };
   });
   return calls.sort(bySeverity);
+}
+
+const nameOf = (end: Connection['from']) => stableName(end.workload) || end.name;
+const isDenial = ({ outcome }: Connection) => outcome === 'denied' || outcome === 'would_deny';
+
+/**
+ * Returns true if a failure cannot repeat, as after a rollout: the pod that failed, or the calling pod, is gone. Any called
+ * pod would refuse a caller again, and the next run of a job would fail again.
+ */
+function hasLostItsPods({ objects }: ClusterMesh, { from, to, outcome }: Connection): boolean {
+  const isGone = ({ kind, name }: Connection['from']) =>
+    kind === 'pod' && objects.pods.get(name)?.isTerminating !== false;
+  return (
+    (isGone(from) && !/\/(Cron)?Job\//.test(from.workload)) || (isGone(to) && outcome !== 'refused')
+  );
 }
 
 export const nameOfEnd = (end: Link | string) => (typeof end === 'string' ? end : end.name);

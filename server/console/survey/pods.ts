@@ -1,6 +1,7 @@
 import type { RegistrationEntry } from '../../../common/spiffe/registration-entry.ts';
 import type { SpiffeId } from '../../../common/spiffe/spiffe-id.ts';
 import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
+import { stableName } from '../../mesh/observations/fact.ts';
 import { findMeshStatus, type PodMeshStatus } from '../../mesh/report/pod-mesh-status.ts';
 import type { Pod } from '../../registrar/model/pod.ts';
 import type { RegistrarState } from '../../registrar/plan/registrar-state.ts';
@@ -62,6 +63,8 @@ export function surveyPod(
         ? verdict('bad', 'No identity', why)
         : verdict('quiet', 'Not registered', why);
     }
+    if (mesh && ids.every((id) => mesh.callers.blocked.has(id)))
+      return verdict('bad', 'Blocked', 'Its identity is blocked. “mesh unblock” lifts that.');
     if (meshStatus?.reason === 'NoIdentity')
       return verdict('bad', 'No identity', sentence(meshStatus.message.replace(/; see .*/, '')));
     if (agent === undefined)
@@ -105,8 +108,9 @@ export function surveyPod(
   };
 }
 
-/** `key` is `NAMESPACE/KIND/NAME`. */
-export function workloadLink({ name, prefix }: Cluster, key: string): Link {
+/** `workload` is `NAMESPACE/KIND/NAME`. The Jobs of a CronJob are one workload. */
+export function workloadLink({ name, prefix }: Cluster, workload: string): Link {
+  const key = stableName(workload);
   return link('workload', `${name}/${key}`, prefix + key.replace(/\/[^/]+/, ''));
 }
 

@@ -25,7 +25,7 @@ export function assessStrict(
       : verdict(
           'warn',
           'Partly strict',
-          `Restart ${count(open, 'pod')} that plain clients can still reach.`,
+          `Restart ${count(open, 'pod')} that plaintext clients can still reach.`,
         );
   }
   const plain = inbound.filter(({ newest, isPast }) => newest.outcome === 'plain' && !isPast);

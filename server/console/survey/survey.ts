@@ -3,6 +3,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { hasCode, messageOf } from '../../../common/errors/spiffe-error.ts';
 import type { AgentIndex } from '../../cache/agent-index.ts';
+import type { BlockIndex } from '../../cache/block-index.ts';
 import type { EntryIndex } from '../../cache/entry-index.ts';
 import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
 import { recordingSinceMs } from '../../mesh/observations/coverage.ts';
@@ -30,6 +31,7 @@ export interface Sources extends TrustSources {
   readonly startedMs: number;
   readonly entries: EntryIndex;
   readonly agents: AgentIndex;
+  readonly blocks: Pick<BlockIndex, 'all'>;
   readonly contact: { readonly failure: string | undefined };
   readonly registrars: readonly ClusterRegistrar[];
   readonly meshes: readonly ClusterMesh[];
@@ -106,6 +108,7 @@ export async function takeSurvey(sources: Sources, nowMs: number) {
     resources: resources.sort(bySeverity),
     authorities: surveyAuthorities(sources),
     partners: surveyPartners(sources, nowMs),
+    blocks: [...sources.blocks.all.values()],
     changes: sources.history.ledger.newestFirst(),
   };
 }
@@ -128,6 +131,7 @@ export function narrowSurvey(survey: Survey, viewer: Viewer): Survey {
     calls: survey.calls.filter(({ namespaces }) => namespaces.some((one) => own.has(one))),
     namespaces: survey.namespaces.filter((one) => own.has(one.link.id)),
     identities: new Map(ids.values().map((id) => [id, survey.identities.get(id) ?? []])),
+    blocks: survey.blocks.filter(({ spiffeId }) => ids.has(spiffeId)),
     changes: survey.changes.filter(({ about }) => ids.has(about.id)),
     agents: [],
     resources: [],

@@ -88,5 +88,5 @@ const fullViewerMenu = {
   Agents: ['/agents', '/agent'],
   Resources: ['/resources', '/resource'],
   'CA rotation': ['/authorities', '/authority'],
-  Partners: ['/partners', '/partner'],
+  Federation: ['/partners', '/partner'],
 };

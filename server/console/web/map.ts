@@ -5,7 +5,10 @@ import { html } from './html.ts';
 
 type End = Arrow['from'];
 
-/** Draws callers on the left and callees on the right, so no arrow passes behind a box, even if calls form a cycle. */
+/**
+ * Draws callers on the left and callees on the right, so no arrow passes behind a box, even if calls form a cycle.
+ * A narrow screen shows the same arrows as a list.
+ */
 export function mapView(arrows: readonly Arrow[], visit: Visit): ComponentChildren {
   const sorted = arrows.toSorted((a, b) => nameOf(a.to).localeCompare(nameOf(b.to)));
   const callers = columnOf(sorted, 'from');
@@ -54,6 +57,14 @@ export function mapView(arrows: readonly Arrow[], visit: Visit): ComponentChildr
       ${arrows.toReversed().map(arrowView)} ${callers.boxes.map((box) => boxView(1, box))}
       ${called.boxes.map((box) => boxView(right, box))}
     </svg>
+    <ul>
+      ${sorted.map(
+        ({ from, to, tone, state }) =>
+          html`<li>
+            ${nameOf(from)} → ${nameOf(to)}: <span class="arrow ${tone}">${state}</span>
+          </li>`,
+      )}
+    </ul>
   </div>`;
 }
 
