@@ -52,6 +52,24 @@ test('mesh connections, prove and policy suggest name the caller on loopback', a
   assert.equal(proof.code, 0, proof.stdout + proof.stderr);
 });
 
+test('mesh block closes the connection of a caller and refuses its requests, until mesh unblock', async (t) => {
+  await callsPass(t);
+  const { local, server } = lab;
+  const open = connect(local.tcp, '127.0.0.1').on('error', () => undefined);
+  open.write('GET / HTTP/1.1\r\nhost: orders\r\n\r\n');
+  await once(open, 'data');
+
+  const flags = ['-spiffeID=spiffe://demo.test/web', '-wait=20s'];
+  const { stdout } = await server.cli('mesh', 'block', ...flags);
+  assert.match(stdout, /acknowledged it: 1\./);
+  await eventually('the connection closes', () => when(open.destroyed));
+  await assert.rejects(get(local.tcp));
+  await waitForStatus(local.http, 403);
+
+  await server.cli('mesh', 'unblock', ...flags);
+  for (const port of [local.http, local.tcp]) await waitForStatus(port, 200);
+});
+
 test('a policy closes the open connection of a denied caller on a TCP listener, and refuses new ones', async (t) => {
   await callsPass(t);
   const { applications, inbound, local, mesh } = lab;
