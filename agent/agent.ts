@@ -46,13 +46,19 @@ async function start(context: AgentContext): Promise<RunningAgent> {
   const storage = await openDataDirectory(context);
   const plugins = await startPlugins(context);
   const mesh = context.config.serveMesh ? await import('./wiring/mesh.ts') : undefined;
+  const hasTokens = Object.keys(context.config.sds.tokens).length > 0;
+  const tokenWiring = hasTokens ? await import('./wiring/tokens.ts') : undefined;
 
   // Workload identities are synced from the server, then matched to callers.
   const server = createServerConnection(context);
   const identities = startIdentities(context, server, plugins);
   const workloads = startWorkloads(context, server, identities, plugins);
   const sidecarMethods = mesh?.startMesh(context, server, workloads) ?? [];
-  sockets.public?.serve([...publicMethods(context, identities, workloads), ...sidecarMethods]);
+  const tokens = tokenWiring?.startTokens(context, identities);
+  sockets.public?.serve([
+    ...publicMethods(context, identities, workloads, tokens),
+    ...sidecarMethods,
+  ]);
 
   // Obtain the agent's own identity: attest the node, and reconnect to the server with each new
   // X509-SVID.
@@ -62,7 +68,7 @@ async function start(context: AgentContext): Promise<RunningAgent> {
 
   if (sockets.admin !== undefined) {
     const { adminMethods } = await import('./wiring/admin-methods.ts');
-    sockets.admin.serve(adminMethods(context, identities, workloads, server.client));
+    sockets.admin.serve(adminMethods(context, identities, workloads, server.client, tokens));
   }
   if (context.config.broker !== undefined) {
     const { startBroker } = await import('./wiring/broker.ts');

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { durationSchema } from '../common/config/schema.ts';
+import { tokenSourceSchema } from '../common/spiffe/token-source.ts';
 
 /**
  * The form of a validation context: roots per trust domain (the SPIFFE validator), or one flat
@@ -55,6 +56,14 @@ const fields = () =>
     default_all_bundles_name: z.string().default('ALL'),
     disable_spiffe_cert_validation: z.boolean().default(false),
     aliases: z.record(z.string(), alias()).default({}),
+    tokens: z
+      .record(
+        z
+          .string()
+          .regex(/^[-a-z\d]{1,40}$/, 'must be up to 40 lower-case letters, digits and dashes'),
+        tokenSourceSchema(),
+      )
+      .default({}),
     unknown_name_policy: z.enum(['hold', 'reject']).default('hold'),
     default_identity_order: z.enum(['spire', 'hint-first']).default('spire'),
     default_identity_hint: z.string().default(''),

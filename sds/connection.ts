@@ -255,7 +255,7 @@ function entriesOf<T>(byFlavour: Partial<Record<Flavour, T>>): (readonly [Flavou
 function sameAnswer(a: Answer, b: Answer): boolean {
   if (a.kind === 'resource' || b.kind === 'resource') {
     // Secrets are interned, so equal content is the same object.
-    return a.kind === 'resource' && b.kind === 'resource' && a.resource === b.resource;
+    if (a.kind !== 'resource' || b.kind !== 'resource' || a.resource !== b.resource) return false;
   }
   return a.kind === b.kind && a.reason === b.reason;
 }

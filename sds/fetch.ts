@@ -61,9 +61,9 @@ function answer(
 ): EncodedParts {
   const sorted = [
     ...resources.filter(({ kind }) => kind === 'bundle'),
-    ...resources.filter(({ kind }) => kind === 'certificate'),
+    ...resources.filter(({ kind }) => kind !== 'bundle'),
   ];
-  const holdsKey = sorted.some(({ kind }) => kind === 'certificate');
+  const holdsKey = sorted.some(({ kind }) => kind !== 'bundle');
   if (holdsKey && call.peer.kind === 'local' && !call.peer.isAlive()) {
     throw new SpiffeError('CANCELLED', 'the process that opened the connection is gone');
   }

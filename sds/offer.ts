@@ -3,8 +3,10 @@ import type { Flavour } from './config.ts';
 import { everyName, resolveName, type NameRules, type Unavailable } from './resource-names.ts';
 import type { SecretStore, ServedResource } from './secrets.ts';
 
-/** The secret for a name, or the reason why there is none. */
-export type Answer = { readonly kind: 'resource'; readonly resource: ServedResource } | Unavailable;
+/** The secret for a name, or the reason why there is none. A token has both, because it may be empty. */
+export type Answer =
+  | { readonly kind: 'resource'; readonly resource: ServedResource; readonly reason?: string }
+  | Unavailable;
 
 /** The secrets that one view provides to an Envoy of one flavour. */
 export interface Offer {
@@ -34,8 +36,9 @@ class ViewOffer implements Offer {
     const known = this.#answers.get(name);
     if (known !== undefined) return known;
     const answer = this.#answer(name);
-    // Callers choose the names, so the cache of unserved names is bounded.
-    if (answer.kind === 'resource' || this.#answers.size < maxCachedAnswers) {
+    // Callers choose the names, and any name of a token is served, so the cache of those and of unserved names is bounded.
+    const isBounded = answer.kind === 'resource' && answer.resource.kind !== 'token';
+    if (isBounded || this.#answers.size < maxCachedAnswers) {
       this.#answers.set(name, answer);
     }
     return answer;
@@ -50,6 +53,8 @@ class ViewOffer implements Offer {
 
   #answer(name: string): Answer {
     const target = resolveName(name, this.#view, this.#rules, this.#flavour);
+    if (target.kind === 'token')
+      return { kind: 'resource', resource: this.#store.token(name, target), reason: target.reason };
     if (target.kind !== 'certificate' && target.kind !== 'bundles') return target;
     const resource =
       target.kind === 'certificate'

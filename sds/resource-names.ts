@@ -4,11 +4,13 @@ import { isAutomatic } from '../common/spiffe/registration-entry.ts';
 import { pathOf } from '../common/spiffe/spiffe-id.ts';
 import { trustDomainId, type TrustDomain } from '../common/spiffe/trust-domain.ts';
 import type { Alias, Flavour, SdsConfig } from './config.ts';
+import { resolveToken, tokenPrefix, type TokenTarget } from './token-names.ts';
 
 /** What a requested name resolves to in one view. */
 export type Target =
   | { readonly kind: 'certificate'; readonly identity: Identity }
   | { readonly kind: 'bundles'; readonly bundles: readonly Bundle[]; readonly flavour: Flavour }
+  | TokenTarget
   | Unavailable;
 
 /**
@@ -29,6 +31,7 @@ export type NameRules = Pick<
   | 'default_bundle_name'
   | 'default_all_bundles_name'
   | 'aliases'
+  | 'tokens'
   | 'default_identity_order'
   | 'default_identity_hint'
 >;
@@ -49,6 +52,7 @@ export function resolveName(
   if (name.startsWith(hintPrefix) && name !== hintPrefix)
     return ofHint(name.slice(hintPrefix.length), view, rules);
   if (name.startsWith(idPrefix)) return ofId(name, view, rules, flavour);
+  if (name.startsWith(tokenPrefix)) return resolveToken(name, view, rules.tokens);
   return unavailable('unservable', 'neither a SPIFFE ID, a trust domain ID nor a configured name');
 }
 

@@ -238,7 +238,7 @@ export class SecretStream<State extends CommonState, Event, Response>
   #write(response: Response, push: boolean): void {
     const items = this.#machine.itemsOf(response);
     const kinds = items.map(({ resource }) => resource.kind);
-    if (kinds.includes('certificate') && !this.#connection.peer.isAlive()) {
+    if (kinds.some((kind) => kind !== 'bundle') && !this.#connection.peer.isAlive()) {
       this.end(new SpiffeError('CANCELLED', 'the process that opened the connection is gone'));
       return;
     }

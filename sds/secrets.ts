@@ -5,8 +5,9 @@ import type { X509Svid } from '../common/spiffe/x509-svid.ts';
 import { encodePemBytes } from '../common/x509/pem.ts';
 import type { Flavour } from './config.ts';
 import { encodeMessage, type Field } from './protobuf.ts';
+import type { TokenTarget } from './token-names.ts';
 
-export type ResourceKind = 'certificate' | 'bundle';
+export type ResourceKind = 'certificate' | 'bundle' | 'token';
 
 /**
  * One secret in wire format, encoded once per node and shared by every stream that watches it.
@@ -17,12 +18,12 @@ export class ServedResource {
   readonly kind: ResourceKind;
   /**
    * Identifies the content with 32 hex digits that are the same on every node and after a restart.
-   * It is derived from certificates only, never from a key.
+   * It is never derived from a key or a token, so that of a token is random.
    */
   readonly version: string;
-  /** When the leaf expires; Infinity for bundles. */
+  /** When the leaf expires; Infinity for bundles and tokens. */
   readonly notAfterMs: number;
-  /** The leaf's serial, decimal; empty for bundles. */
+  /** The leaf's serial, decimal; empty for bundles and tokens. */
   readonly serialNumber: string;
   readonly #any: Uint8Array;
 
@@ -136,6 +137,17 @@ export class SecretStore {
     );
   }
 
+  /** Returns a generic_secret: a token, the name of a file that Envoy reads and watches, or nothing. */
+  token(name: string, { content }: TokenTarget): ServedResource {
+    const [id, source]: [string, readonly Field[]] =
+      content !== undefined && 'file' in content
+        ? [content.file, [[filenameField, content.file]]]
+        : [content?.id ?? '', inlineBytes(Buffer.from(content?.value.reveal() ?? ''))];
+    const version = hash(['token', '', name], [id]);
+    const info = { name, kind: 'token', version, notAfterMs: Infinity, serialNumber: '' } as const;
+    return this.#intern(info, () => encodeSecret(name, [genericSecretField, [[1, source]]]));
+  }
+
   #spiffeValidator(bundles: readonly Bundle[]): readonly Field[] {
     const trustDomains = bundles.map((bundle): Field => [
       1,
@@ -193,6 +205,8 @@ const versionBytes = 16;
 // CertificateValidationContext.
 const tlsCertificateField = 2;
 const validationContextField = 4;
+const genericSecretField = 5;
+const filenameField = 1;
 const trustedCaField = 1;
 const customValidatorField = 12;
 

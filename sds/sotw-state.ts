@@ -242,6 +242,6 @@ function dueItems(
   const items = [...due.values()];
   return [
     ...items.filter(({ resource }) => resource.kind === 'bundle'),
-    ...items.filter(({ resource }) => resource.kind === 'certificate'),
+    ...items.filter(({ resource }) => resource.kind !== 'bundle'),
   ];
 }

@@ -148,7 +148,7 @@ const maxQuarantine = 16;
 function statusOf(sub: Subscription, answer: Answer, nowMs: number): [SecretStatus, string] {
   if (answer.kind === 'resource') {
     return answer.resource.notAfterMs > nowMs
-      ? ['served', '']
+      ? ['served', answer.reason ?? '']
       : ['expired', 'the X509-SVID expired and there is none newer'];
   }
   const served = sub.sent !== undefined || sub.status === 'lost';

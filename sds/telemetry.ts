@@ -5,6 +5,7 @@ import type { SecretStatus } from './subscription.ts';
 
 const protocols = ['sotw', 'delta', 'fetch'] as const;
 const requestTypes = ['first', 'ack', 'nack', 'change', 'stale'] as const;
+/** Their series exist from the start. Those of tokens appear with the first. */
 const resourceKinds: readonly ResourceKind[] = ['certificate', 'bundle'];
 const nackClasses: readonly NackClass[] = [
   'key_mismatch',

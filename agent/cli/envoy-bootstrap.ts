@@ -41,6 +41,9 @@ const flags = {
   upstream: listFlag(
     'A local listener that leads to another sidecar, as key=value pairs with commas: port, host, remote_port, expect (as allow), which are required, and address, name, protocol, sni, peer_id_header, max_requests_per_connection, max_connection_duration_ms; repeatable',
   ),
+  api: listFlag(
+    "A port on 127.0.0.1 that leads to an outside API and adds the agent's token, as key=value pairs with commas: name (in sds.tokens), port, host, which are required, and remote_port, header, prefix; repeatable",
+  ),
 };
 
 /**
@@ -71,7 +74,7 @@ async function fromFile(values: FlagValues<typeof flags>, io: CliIo): Promise<Op
 }
 
 function fromFlags(values: FlagValues<typeof flags>, io: CliIo): Options {
-  const { socketPath, instance, inbound, upstream } = values;
+  const { socketPath, instance, inbound, upstream, api } = values;
   // Envoy refuses to use SDS without a node ID.
   if (values.nodeID === '') throw new SpiffeError('INVALID_ARGUMENT', '-nodeID is required');
   return {
@@ -87,6 +90,7 @@ function fromFlags(values: FlagValues<typeof flags>, io: CliIo): Options {
     // The options schema validates these values.
     inbound: inbound.map((text) => pairs(text, 'inbound')) as never,
     upstreams: upstream.map((text) => pairs(text, 'upstream')) as never,
+    apis: api.map((text) => pairs(text, 'api')) as never,
   };
 }
 
@@ -99,11 +103,9 @@ function namingFlags(run: () => string): string {
     const text = error.message
       .replace(/^envoy bootstrap options: /, '')
       .replaceAll(
-        /(^|; )(?:inbound|upstreams)\[(\d+)\]\.?/g,
-        (whole, start: string, at: string) => {
-          const flag = whole.includes('inbound') ? 'inbound' : 'upstream';
-          return `${start}-${flag} (number ${Number(at) + 1}) `;
-        },
+        /(^|; )(inbound|upstream|api)s?\[(\d+)\]\.?/g,
+        (_, start: string, flag: string, at: string) =>
+          `${start}-${flag} (number ${Number(at) + 1}) `,
       )
       .replaceAll(
         /(^|; )([a-z_]+): /g,

@@ -4,6 +4,7 @@ import type { ServedMethod } from '../../common/rpc/contract.ts';
 import { serveUnary } from '../../common/rpc/serve.ts';
 import { agentOperatorService } from '../../common/rpc/services/agent-operator.ts';
 import type { ExplainRequest } from '../../common/rpc/services/agent-operator.ts';
+import type { IdentityView } from '../../common/spiffe/identity-view.ts';
 import type { RegistrationEntry } from '../../common/spiffe/registration-entry.ts';
 import { flavourOf } from '../../sds/node-metadata.ts';
 import type { SdsConfig } from '../../sds/config.ts';
@@ -25,6 +26,7 @@ export interface OperatorOptions {
   readonly version: string;
   readonly clock: Clock;
   readonly sds: SdsConfig;
+  readonly tokens?: { addTo(view: IdentityView): IdentityView } | undefined;
   readonly manager: {
     readonly status: ManagerStatus;
     entries(): Iterable<RegistrationEntry>;
@@ -63,7 +65,10 @@ export function createOperatorMethods(options: OperatorOptions): readonly Served
         unready: options.serving.isReady ? '' : options.serving.reason().message,
       };
       return {
-        explanations: subjects.map((subject) => explanationMessage(explain(subject, around))),
+        explanations: subjects.map((subject) => {
+          const view = subject.view && (options.tokens?.addTo(subject.view) ?? subject.view);
+          return explanationMessage(explain({ ...subject, view }, around));
+        }),
         registration: request.pod
           ? await options.server.explainPod(request.pod, signal).catch(unanswered)
           : [],

@@ -7,6 +7,7 @@ import { selectorText, type Selector } from '../../common/spiffe/selector.ts';
 import type { PodTrace } from '../pods/pod-trace.ts';
 import type { Flavour } from '../../sds/config.ts';
 import { everyName, resolveName, type NameRules } from '../../sds/resource-names.ts';
+import { tokenPrefix } from '../../sds/token-names.ts';
 import { nearEntries, type NearEntry } from './near-entries.ts';
 
 /** The workload to explain. */
@@ -63,7 +64,8 @@ export interface MatchingEntry {
 
 interface ResolvedName {
   readonly name: string;
-  readonly outcome: 'certificate' | 'bundle' | 'waiting' | 'coming' | 'conflict' | 'unservable';
+  readonly outcome:
+    'certificate' | 'bundle' | 'token' | 'waiting' | 'coming' | 'conflict' | 'unservable';
   /** The ID of the certificate, or the IDs of the bundles' trust domains. */
   readonly spiffeIds: readonly string[];
   readonly reason: string;
@@ -124,6 +126,7 @@ function resolveAll(
     rules.default_bundle_name,
     rules.default_all_bundles_name,
     ...Object.keys(rules.aliases),
+    ...Object.keys(rules.tokens).map((api) => tokenPrefix + api),
   ].filter((name) => name !== '');
   const ids = matching.map(({ spiffeId }) => spiffeId);
   const hints = matching.flatMap(({ hint }) => (hint === '' ? [] : [`hint:${hint}`]));

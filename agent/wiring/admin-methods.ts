@@ -15,6 +15,7 @@ export function adminMethods(
   { horizons, jwtSvids, manager }: Identities,
   workloads: Workloads,
   server: OperatorOptions['server'],
+  tokens: OperatorOptions['tokens'],
 ): readonly ServedMethod[] {
   const { clock, config, logLevel, metrics, procPath, version } = context;
   const { attest, callers, findExplainer, serving } = workloads;
@@ -37,6 +38,7 @@ export function adminMethods(
       version,
       server,
       sds: config.sds,
+      tokens,
       serving,
       jwtSvids,
       manager,

@@ -2,6 +2,7 @@ import type { ServedMethod } from '../../common/rpc/contract.ts';
 import { createReflection } from '../../common/rpc/server/reflection.ts';
 import { createSdsService } from '../../sds/service.ts';
 import type { AgentContext } from '../context.ts';
+import type { Tokens } from '../tokens/tokens.ts';
 import type { Identities } from './identities.ts';
 import type { Workloads } from './workloads.ts';
 import { createHealthService } from '../endpoints/health.ts';
@@ -16,13 +17,14 @@ export function publicMethods(
   context: AgentContext,
   identities: Identities,
   workloads: Workloads,
+  tokens: Tokens | undefined,
 ): readonly ServedMethod[] {
   const { config } = context;
   const endpoints = { ...context, log: context.log.child({ subsystem_name: 'endpoints' }) };
   const methods = [
     ...createHealthService(workloads.serving),
     ...(config.serveWorkloadApi ? workloadMethods(endpoints, identities, workloads) : []),
-    ...(config.serveSds ? sdsMethods(endpoints, workloads) : []),
+    ...(config.serveSds ? sdsMethods(endpoints, workloads, tokens) : []),
   ];
   return [...methods, ...createReflection(methods)];
 }
@@ -58,11 +60,13 @@ function workloadMethods(
 function sdsMethods(
   { clock, config, log, metrics, pid, version }: AgentContext,
   { callers, serving, streams }: Workloads,
+  tokens: Tokens | undefined,
 ): readonly ServedMethod[] {
   return createSdsService({
     sourceFor: async (peer) => {
       await serving.wait(sdsHoldMs, peer.closed);
-      return callers.find(peer);
+      const caller = await callers.find(peer);
+      return tokens?.serveTo(caller) ?? caller;
     },
     config: config.sds,
     log,

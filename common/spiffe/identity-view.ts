@@ -1,3 +1,4 @@
+import type { Secret } from '../secret/secret.ts';
 import type { Bundle } from './bundle.ts';
 import type { TrustDomain } from './trust-domain.ts';
 import type { X509Svid } from './x509-svid.ts';
@@ -38,4 +39,18 @@ export interface IdentityView {
   readonly bundle: Bundle;
   /** Bundles of the trust domains that the matching entries federate with. */
   readonly federatedBundles: ReadonlyMap<TrustDomain, Bundle>;
+  /** The tokens that the agent has tried to get for this workload, by API and SPIFFE ID; see `sds/token-names.ts`. */
+  readonly tokens?: ReadonlyMap<string, TokenState>;
+}
+
+/** The result of an agent's attempts to get one token for an outside API. */
+export interface TokenState {
+  /** Absent if there is none that is still valid. `id` is random, and differs for each token. */
+  readonly token?: {
+    readonly value: Secret<string>;
+    readonly id: string;
+    readonly expiresAtMs: number;
+  };
+  /** Why the last attempt failed; empty if it succeeded. */
+  readonly error: string;
 }

@@ -1,0 +1,46 @@
+import { z } from 'zod';
+import { idPatternSchema } from './id-pattern.ts';
+
+/** Says who may have the token for an outside API, and how the agent gets it. The agent's `sds.tokens` and `mesh.apis` share these keys. */
+export const tokenSourceFields = () => ({
+  spiffe_ids: z.array(idPatternSchema()).min(1),
+  audience: z.string().min(1).optional(),
+  url: z
+    .string()
+    .refine(isEndpoint, 'must be an https:// URL without user, password or fragment')
+    .optional(),
+  grant: z.enum(['token_exchange', 'jwt_bearer', 'client_assertion']).optional(),
+  parameters: z.record(z.string(), z.string()).optional(),
+  ca: z.string().includes('-----BEGIN CERTIFICATE-----', 'must be certificates in PEM').optional(),
+});
+
+type Fields = z.output<z.ZodObject<ReturnType<typeof tokenSourceFields>>>;
+
+/** An item of `sds.tokens`. `key_file` is a path in Envoy's file system, so the agent never sees a static key. */
+export const tokenSourceSchema = () =>
+  z
+    .strictObject({ ...tokenSourceFields(), key_file: z.string().startsWith('/').optional() })
+    .superRefine(checkTokenSource('key_file'));
+
+export type TokenSource = z.output<ReturnType<typeof tokenSourceSchema>>;
+
+/** Returns the check that a source is either a token or, by the key `staticKey`, a static key. */
+export function checkTokenSource<Key extends string>(staticKey: Key) {
+  return (source: Fields & Partial<Record<Key, unknown>>, context: z.RefinementCtx): void => {
+    const refuse = (key: string, message: string) =>
+      context.addIssue({ code: 'custom', path: [key], message });
+    const isStatic = source[staticKey] !== undefined;
+    if (!isStatic && source.audience === undefined)
+      refuse('audience', `is required, unless ${staticKey} names a static key`);
+    for (const key of ['audience', 'url'] as const)
+      if (isStatic && source[key] !== undefined) refuse(key, `excludes ${staticKey}`);
+    for (const key of ['grant', 'parameters'] as const)
+      if (source.url === undefined && Object.keys(source[key] ?? {}).length > 0)
+        refuse(key, 'needs url');
+  };
+}
+
+function isEndpoint(text: string): boolean {
+  const url = URL.parse(text);
+  return url?.protocol === 'https:' && url.username + url.password + url.hash === '';
+}
