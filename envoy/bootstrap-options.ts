@@ -3,7 +3,9 @@ import { z } from 'zod';
 import { issueText } from '../common/config/decode.ts';
 import { findNearMiss } from '../common/config/near-miss.ts';
 import { SpiffeError } from '../common/errors/spiffe-error.ts';
+import { idPatternSchema, isIdPattern, isSpiffeId } from '../common/spiffe/id-pattern.ts';
 import { parseSpiffeId, trustDomainOf } from '../common/spiffe/spiffe-id.ts';
+import { apiHostFields, apiNameSchema } from './outside-api.ts';
 
 /**
  * The maximum length of a Unix socket path: `sun_path` holds 108 bytes including the terminating
@@ -29,14 +31,7 @@ const label = z
   .string()
   .regex(/^[A-Za-z0-9._:/-]{1,200}$/, 'may hold letters, digits and . _ : / - only');
 
-/**
- * A pattern of accepted peers: one SPIFFE ID (`spiffe://example.org/web`), or, with a trailing
- * `/*`, all IDs under a path (`spiffe://example.org/shop/*`, `spiffe://example.org/*`).
- */
-const peer = z.string().refine(isPeerPattern, {
-  error: (issue) =>
-    `must be a SPIFFE ID with a path, or one that ends with "/*": ${JSON.stringify(issue.input)}`,
-});
+const peer = idPatternSchema();
 
 const protocol = z.enum(['http', 'tcp']).default('http');
 
@@ -73,6 +68,9 @@ const upstream = z.strictObject({
     .optional(),
 });
 
+/** A local plaintext listener that forwards over TLS to one outside API, and adds the agent's token of that name. */
+const api = z.strictObject({ name: apiNameSchema, port, ...apiHostFields });
+
 const fields = z.strictObject({
   node_id: label,
   node_cluster: label.default('sigil'),
@@ -106,6 +104,7 @@ const fields = z.strictObject({
   max_connections: z.number().int().min(1).max(1_000_000).default(50_000),
   inbound: z.array(inbound).default([]),
   upstreams: z.array(upstream).default([]),
+  apis: z.array(api).default([]),
 });
 
 /** The options of `renderBootstrap`, which the flags of `sigil-agent envoy bootstrap` also set. */
@@ -137,7 +136,7 @@ export function parseBootstrapOptions(input: unknown): BootstrapOptions {
 }
 
 function unknownKeyText(path: readonly PropertyKey[], key: string): string {
-  const { shape } = path[0] === 'inbound' ? inbound : path[0] === 'upstreams' ? upstream : fields;
+  const { shape } = { inbound, upstreams: upstream, apis: api }[String(path[0])] ?? fields;
   const suggestion = findNearMiss(key, Object.keys(shape));
   const hint = suggestion === undefined ? '' : `, did you mean ${JSON.stringify(suggestion)}?`;
   return `${fieldName([...path, key])}: unknown key${hint}`;
@@ -164,26 +163,11 @@ export function isBundleName(name: string): boolean {
 /** SPIRE's default bundle aliases. */
 const bundleAliases: ReadonlySet<string> = new Set(['ROOTCA', 'ALL']);
 
-function isPeerPattern(value: string): boolean {
-  if (!value.endsWith('/*')) return isSpiffeId(value, true);
-  return isSpiffeId(value.slice(0, -'/*'.length));
-}
-
-function isSpiffeId(value: string, withPath?: boolean): boolean {
-  try {
-    const id = parseSpiffeId(value);
-    return withPath === undefined || id.slice('spiffe://'.length).includes('/') === withPath;
-  } catch {
-    // The parser's message would not name the option; the caller's does.
-    return false;
-  }
-}
-
 type Problem = readonly [path: (string | number)[], message: string];
 
 function crossFieldProblems(value: BootstrapOptions): Problem[] {
   const problems: Problem[] = [];
-  if (value.inbound.length + value.upstreams.length === 0) {
+  if (value.inbound.length + value.upstreams.length + value.apis.length === 0) {
     problems.push([['inbound'], 'needs at least one inbound listener or one upstream']);
   }
   if (value.svid_name === value.bundle_name) {
@@ -210,7 +194,7 @@ function trustDomainsOf(value: BootstrapOptions): Set<string> {
     ...(value.svid_name.startsWith('spiffe://') ? [value.svid_name] : []),
   ];
   return new Set(
-    ids.filter(isPeerPattern).map((id) => trustDomainOf(parseSpiffeId(id.replace(/\/\*$/, '')))),
+    ids.filter(isIdPattern).map((id) => trustDomainOf(parseSpiffeId(id.replace(/\/\*$/, '')))),
   );
 }
 
@@ -218,7 +202,7 @@ function repeated(value: BootstrapOptions): Problem[] {
   const problems: Problem[] = [];
   const ports = new Set(value.admin_port === 0 ? [] : [value.admin_port]);
   const names = new Set<string>();
-  for (const kind of ['inbound', 'upstreams'] as const) {
+  for (const kind of ['inbound', 'upstreams', 'apis'] as const) {
     value[kind].forEach((one, index) => {
       if (ports.has(one.port)) problems.push([[kind, index, 'port'], `repeats port ${one.port}`]);
       ports.add(one.port);

@@ -11,7 +11,8 @@ import {
   type UpstreamOptions,
 } from './bootstrap-options.ts';
 import { httpFilters, inboundRoute, tcpFilters, upstreamRoute } from './filters.ts';
-import { downstreamTls, upstreamTls } from './tls-contexts.ts';
+import { outsideApiParts } from './outside-api.ts';
+import { downstreamTls, tokenSecret, upstreamTls } from './tls-contexts.ts';
 import { durationOf, socketAddress, typedConfig, type EnvoyMessage } from './messages.ts';
 
 /**
@@ -38,19 +39,37 @@ export function buildBootstrap(options: BootstrapOptions, buildInbound = inbound
   const inbound = options.inbound.map((one) => buildInbound(options, one));
   const upstreams = options.upstreams.map((one) => upstreamParts(options, one));
   const parts = [...inbound, ...upstreams];
+  const apis = options.apis.map((api) => outsideApiParts(api, tokenSecret(options, api.name)));
+  const admin = {
+    address: socketAddress(options.admin_address, options.admin_port),
+    // Through the other pages, a local process could make Envoy log its tokens.
+    ...(apis.length > 0 && { allow_paths: readOnlyPages.map((prefix) => ({ prefix })) }),
+  };
   return {
     node: { id: options.node_id, cluster: options.node_cluster },
-    ...(options.admin_port === 0
-      ? {}
-      : { admin: { address: socketAddress(options.admin_address, options.admin_port) } }),
+    ...(options.admin_port === 0 ? {} : { admin }),
     overload_manager: connectionLimit(options.max_connections),
     static_resources: {
       // Envoy requires the SDS cluster to precede the static clusters that use it.
-      clusters: [sdsCluster(options), ...parts.map((part) => part.cluster)],
-      listeners: parts.map((part) => part.listener),
+      clusters: [
+        sdsCluster(options),
+        ...parts.map((part) => part.cluster),
+        ...apis.flatMap((api) => api.clusters),
+      ],
+      listeners: [...parts, ...apis].map((part) => part.listener),
     },
   };
 }
+
+const readOnlyPages = [
+  '/certs',
+  '/clusters',
+  '/config_dump',
+  '/listeners',
+  '/ready',
+  '/server_info',
+  '/stats',
+];
 
 /** Limits connections. Otherwise Envoy accepts them until it runs out of descriptors. */
 function connectionLimit(connections: number): EnvoyMessage {

@@ -52,6 +52,25 @@ export const transportRules: readonly Rule[] = [
       return address === undefined || isLoopback(address.text() ?? '') ? [] : [address];
     },
   },
+  {
+    rule: 'admin-reveals-token',
+    risk: "a process that reaches the admin interface can turn on debug logging, which writes the agent's tokens to Envoy's log",
+    fix: 'remove admin, or give it allow_paths without /logging',
+    find: ({ root, bootstrap }) => {
+      const admin = bootstrap?.get('admin');
+      const usesToken = mapsBelow(root).some(
+        (map) =>
+          map.get('sds_config') !== undefined && map.get('name')?.text()?.startsWith('token:'),
+      );
+      if (!usesToken || admin?.get('address') === undefined) return [];
+      const allowed = admin.get('allow_paths')?.items() ?? [];
+      const allowsLogging = allowed.some((path) => {
+        const text = (path.get('exact') ?? path.get('prefix'))?.text() ?? '';
+        return text.startsWith('/logging') || '/logging'.startsWith(text);
+      });
+      return allowed.length === 0 || allowsLogging ? [admin] : [];
+    },
+  },
 ];
 
 function services(config: EnvoyConfig): { source: SdsSource; service: ConfigNode }[] {

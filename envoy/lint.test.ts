@@ -12,6 +12,7 @@ const read = (name: string) => readFileSync(new URL(name, import.meta.url), 'utf
 /** Each rule's bad file, followed by the text of the lines that its findings point to. */
 const badFiles: readonly (readonly [rule: string, ...lines: string[]])[] = [
   ['admin-exposed', 'address: { socket_address: { address: 0.0.0.0, port_value: 9901 } }'],
+  ['admin-reveals-token', 'admin:'],
   ['bundle-slot-names-svid', 'validation_context_sds_secret_config:'],
   ['certificate-slot-names-bundle', '- name: ROOTCA'],
   ['client-certificate-optional', 'common_tls_context:'],

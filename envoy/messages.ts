@@ -6,6 +6,14 @@ export function typedConfig(type: string, fields: EnvoyMessage = {}): EnvoyMessa
   return { '@type': `type.googleapis.com/${type}`, ...fields };
 }
 
+/** Returns an Envoy extension with its typed configuration, as in `extension('filters.network.tcp_proxy', 'TcpProxy', …)`. */
+export function extension(name: string, message: string, fields: EnvoyMessage = {}): EnvoyMessage {
+  return {
+    name: `envoy.${name}`,
+    typed_config: typedConfig(`envoy.extensions.${name}.v3.${message}`, fields),
+  };
+}
+
 export function socketAddress(address: string, port: number): EnvoyMessage {
   return { socket_address: { address, port_value: port } };
 }

@@ -1,5 +1,6 @@
 import type { BootstrapOptions } from './bootstrap-options.ts';
 import { durationOf, typedConfig, type EnvoyMessage } from './messages.ts';
+import { tokenFetchTimeoutMs, tokenName } from './outside-api.ts';
 
 const tlsPackage = 'envoy.extensions.transport_sockets.tls.v3';
 
@@ -59,6 +60,13 @@ function commonTls(
       },
     },
   };
+}
+
+/** Returns the SdsSecretConfig of an outside API's token, which is that of the sidecar's own identity. */
+export function tokenSecret(options: BootstrapOptions, api: string): EnvoyMessage {
+  const identity = options.svid_name.startsWith('spiffe://') ? options.svid_name : undefined;
+  const source = sdsConfig({ ...options, initial_fetch_timeout_ms: tokenFetchTimeoutMs });
+  return { name: tokenName(api, identity), sds_config: source };
 }
 
 function sdsConfig(options: BootstrapOptions): EnvoyMessage {

@@ -81,6 +81,15 @@ const defects: readonly (readonly [name: string, from: string | RegExp, to: stri
   ],
   ['timeout-short', 'initial_fetch_timeout: 0s', 'initial_fetch_timeout: 1s'],
   ['node-in-every-message', /\n *set_node_on_first_message_only: true/, ''],
+  [
+    'admin-reveals-token',
+    '\n  listeners:',
+    `
+  secrets:
+    - { name: 'token:billing', sds_config: { ads: {} } }
+
+  listeners:`,
+  ],
   ['admin-exposed', 'address: 127.0.0.1, port_value: 9901', 'address: 0.0.0.0, port_value: 9901'],
 ];
 
