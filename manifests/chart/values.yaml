@@ -261,9 +261,11 @@ registration:
 mesh:
   # Installs the mesh; see docs/mesh.md. It needs registration, and changes only the pods of namespaces with the label sigil/mesh.
   enabled: true
-  # Lets other workloads than its own pods answer for a Service. Each key is NAMESPACE/NAME, with spiffe_ids and optionally more addresses
-  # and their ports. For a Service of another cluster, see docs/mesh-clusters.md.
+  # Lets other workloads than its own pods answer for a Service. Each key is NAMESPACE/NAME, with spiffe_ids and optionally more addresses,
+  # their ports, and alpn. For a Service of another cluster, see docs/mesh-clusters.md.
   services: {}
+  # Outside APIs, by name, to whose requests sidecars add a token or a static key; see docs/outside-apis.md.
+  apis: {}
   # MeshWorkloads, each under a name of your choice, as text or as an object; see docs/mesh-workloads.md. Only adding the first one restarts
   # the server.
   workloads: {}
@@ -329,6 +331,20 @@ mesh:
       seccompProfile: { type: RuntimeDefault }
     # The security context of the webhook's container.
     securityContext: *restricted
+
+oidcDiscovery:
+  # The public HTTPS URL under which outside services find the keys of your JWT-SVIDs. It becomes their issuer. If set, the chart creates the
+  # Service sigil-oidc, which everybody may call; see docs/outside-apis.md.
+  issuer: ''
+  ingress:
+    # Creates an Ingress for the issuer's host and path.
+    enabled: false
+    # Its class. If empty, the cluster's default.
+    className: ''
+    # Its annotations, such as for cert-manager.
+    annotations: {}
+    # The name of the Secret with its certificate. If empty, the controller's default.
+    tlsSecret: ''
 
 console:
   # Runs the web console as a second container in the server's pod; see docs/console.md.

@@ -29,8 +29,8 @@ export function pacedHealthcheck(...command: readonly string[]) {
   return { test: ['CMD', 'sh', '-c', script, ...command], interval: '2s', timeout: '60s' };
 }
 
-/** Returns the services, volumes and network of the server, the agent and the console. None of the services is a one-off job. */
-export function controlPlane(options: ControlPlaneOptions) {
+/** Returns the services, volumes and network of the server, the agent and the console. None of the services is a one-off job. `tokens` are lines for the agent's configuration. */
+export function controlPlane(options: ControlPlaneOptions, tokens = '') {
   const { build, images, policies, trustDomain } = options;
   const imageOf = (target: 'server' | 'agent') => ({
     image: images[target],
@@ -54,7 +54,7 @@ export function controlPlane(options: ControlPlaneOptions) {
         environment: {
           ...serverSocket,
           SIGIL_CONSOLE_SOCKET: '/run/sigil-console/api.sock',
-          CONFIGURATION: serverConfiguration(options),
+          CONFIGURATION: serverConfiguration(options, tokens !== ''),
         },
         volumes: [
           'sigil-data:/var/lib/sigil',
@@ -72,7 +72,7 @@ export function controlPlane(options: ControlPlaneOptions) {
         pid: 'host',
         cap_add: ['DAC_OVERRIDE'],
         entrypoint: ['sh', '-ec', agentScript(trustDomain)],
-        environment: { ...serverSocket, CONFIGURATION: agentConfiguration(trustDomain) },
+        environment: { ...serverSocket, CONFIGURATION: agentConfiguration(trustDomain, tokens) },
         volumes: [
           '${SIGIL_DOCKER_SOCKET:-/var/run/docker.sock}:/run/docker.sock:ro',
           serverSocketMount,
@@ -123,7 +123,12 @@ exec sigil-agent run -config agent.conf
 }
 
 /** A laptop sleeps for days, so the CA and the agent's SVID are long-lived. */
-function serverConfiguration({ namespace, trustDomain }: ControlPlaneOptions): string {
+function serverConfiguration(
+  { namespace, trustDomain }: ControlPlaneOptions,
+  hasTokens: boolean,
+): string {
+  // RFC 7523 requires an issuer.
+  const issuer = hasTokens ? `  jwt_issuer = "https://${trustDomain}"\n` : '';
   return `server {
   trust_domain = "${trustDomain}"
   data_dir = "/var/lib/sigil"
@@ -131,7 +136,7 @@ function serverConfiguration({ namespace, trustDomain }: ControlPlaneOptions): s
   ca_ttl = "8760h"
   agent_ttl = "672h"
   prune_attested_nodes_expired_for = "24h"
-  registration {
+${issuer}  registration {
     cluster "${namespace}" {
       kubernetes = false
       mesh { manifests = ["/run/sigil-workloads", "/etc/sigil/policies"] }
@@ -151,7 +156,7 @@ plugins {
 `;
 }
 
-function agentConfiguration(trustDomain: string): string {
+function agentConfiguration(trustDomain: string, tokens: string): string {
   return `agent {
   trust_domain = "${trustDomain}"
   server_address = "sigil-server"
@@ -162,7 +167,7 @@ function agentConfiguration(trustDomain: string): string {
   trust_bundle_path = "/tmp/agent/bundle.pem"
   join_token_file = "/tmp/agent/token"
   serve_mesh = true
-}
+${tokens}}
 plugins {
   NodeAttestor "join_token" { plugin_data {} }
   KeyManager "disk" { plugin_data { directory = "/tmp/agent" } }

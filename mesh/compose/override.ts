@@ -15,6 +15,13 @@ import {
   workloadsMount,
   type ControlPlaneOptions,
 } from './control-plane.ts';
+import {
+  keyMounts,
+  networksForTokens,
+  tokenBlocks,
+  usesApis,
+  withoutApis,
+} from './outside-apis.ts';
 import { overrideHeader } from './project-files.ts';
 import { replicasOf, type ComposeProject, type ComposeService } from './project.ts';
 import {
@@ -59,7 +66,7 @@ export function networkServiceOf(copy: string): string {
 
 /** Throws INVALID_ARGUMENT, which names the service. */
 export function createOverride(project: ComposeProject, options: OverrideOptions): Override {
-  const base = controlPlaneOf(options);
+  const base = controlPlaneOf(project, options);
   const services = new Map<string, object>();
   const report: Override['services'][number][] = [];
   const workloadNames = new Set<string>();
@@ -127,8 +134,8 @@ export function copiesOf(name: string, service: ComposeService): string[] {
   );
 }
 
-function controlPlaneOf(options: OverrideOptions) {
-  const base = controlPlane(options);
+function controlPlaneOf(project: ComposeProject, options: OverrideOptions) {
+  const base = controlPlane(options, tokenBlocks(project.settings.apis ?? {}));
   const { 'sigil-server': server, 'sigil-agent': agent, 'sigil-console': web } = base.services;
   const pull = pullPolicyOf(options);
   // Docker chooses a free port, because a fixed one that is in use would fail the start.
@@ -143,7 +150,11 @@ function controlPlaneOf(options: OverrideOptions) {
   const services = {
     ...base.services,
     'sigil-server': { ...server, ...pull, labels: { [namespaceLabel]: options.namespace } },
-    'sigil-agent': { ...agent, ...pull },
+    'sigil-agent': {
+      ...agent,
+      ...pull,
+      networks: [...agent.networks, ...networksForTokens(project)],
+    },
     'sigil-console': { ...web, ...pull, ...(options.publishesConsole && published) },
   };
   return { ...base, services };
@@ -158,13 +169,16 @@ function podOf(replica: Replica, project: ComposeProject, options: OverrideOptio
   const { images, namespace, trustDomain, version } = options;
   const workload = workloadOf(replica, { namespace, agent: agentIdOf(trustDomain) });
   const hasIpv6 = Object.keys(service.networks).some((one) => project.networks[one]?.enable_ipv6);
-  const { envoyArguments, redirect } = sidecarOf(workload, { trustDomain, version, hasIpv6 });
+  const { metadata, spec } = workload;
+  const spiffeId = `spiffe://${trustDomain}/ns/${metadata.namespace}/sa/${spec.serviceAccount}`;
+  const { apis = {} } = project.settings;
+  const settings = { trustDomain, version, hasIpv6, ...(usesApis(workload) && { apis, spiffeId }) };
+  const { envoyArguments, redirect } = sidecarOf(workload, settings);
   const profiles = options.isForTeardown ? undefined : service.profiles;
   const common = { ...confined, read_only: true, profiles };
-  const { metadata, spec } = workload;
   return {
     workloadName: metadata.name,
-    spiffeId: `spiffe://${trustDomain}/ns/${metadata.namespace}/sa/${spec.serviceAccount}`,
+    spiffeId,
     plaintextPorts: redirect.variables['SIGIL_PLAINTEXT_PORTS'] ?? '0',
     network: {
       image: images.agent,
@@ -181,7 +195,7 @@ function podOf(replica: Replica, project: ComposeProject, options: OverrideOptio
       environment: {
         ...redirect.variables,
         SIGIL_CLIENT_ADDRESS: String(redirect.keepsClientAddress),
-        SIGIL_WORKLOAD: JSON.stringify(workload),
+        SIGIL_WORKLOAD: JSON.stringify(withoutApis(workload)),
       },
       tmpfs: ['/tmp'],
       volumes: [workloadsMount],
@@ -199,7 +213,7 @@ function podOf(replica: Replica, project: ComposeProject, options: OverrideOptio
       restart: 'on-failure',
       user: `${sidecar.uid}:${sidecar.uid}`,
       network_mode: `service:${networkServiceOf(copy)}`,
-      volumes: [`${agentSocketMount}:ro`],
+      volumes: [`${agentSocketMount}:ro`, ...keyMounts(workload, apis)],
       entrypoint: ['envoy'],
       command: envoyArguments.map((argument) => argument.replaceAll('$', () => '$$')),
     },

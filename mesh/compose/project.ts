@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { apisSchema } from '../webhook/outside-apis.ts';
 import { docker } from './docker.ts';
 import { composeCall, isFile, type ProjectFiles } from './project-files.ts';
 
@@ -66,6 +67,7 @@ const settingsSchema = z.strictObject({
   trustDomain: z.string().optional(),
   /** Relative to the project's folder. */
   policies: z.string().optional(),
+  apis: apisSchema.optional(),
 });
 
 const serviceSchema = z.looseObject({

@@ -49,12 +49,15 @@ export function internalCluster(listener: string): EnvoyMessage {
   });
 }
 
+/** The fields of a cluster whose connections leave the pod without mTLS. */
+export const leavesPod = {
+  upstream_bind_config: { socket_options: [priorityOption] },
+  upstream_connection_options: { tcp_keepalive: networkKeepalive },
+};
+
 /** Returns the cluster of the outbound calls that leave in plaintext. */
 export function passthroughCluster(): EnvoyMessage {
-  return originalDestinationCluster(sidecar.clusters.passthrough, {
-    upstream_bind_config: { socket_options: [priorityOption] },
-    upstream_connection_options: { tcp_keepalive: networkKeepalive },
-  });
+  return originalDestinationCluster(sidecar.clusters.passthrough, leavesPod);
 }
 
 /** Returns the two clusters that lead to the application. With the first, the application sees its pod's own address. */

@@ -1,14 +1,8 @@
 /** Small builders for the Envoy messages that several listeners use. */
-import { socketAddress, typedConfig, type EnvoyMessage } from '../../envoy/messages.ts';
+import { extension, socketAddress, typedConfig, type EnvoyMessage } from '../../envoy/messages.ts';
 import { sidecar } from './sidecar.ts';
 
-/** Returns an Envoy extension with its typed configuration, as in `extension('filters.network.tcp_proxy', 'TcpProxy', …)`. */
-export function extension(name: string, message: string, fields: EnvoyMessage = {}): EnvoyMessage {
-  return {
-    name: `envoy.${name}`,
-    typed_config: typedConfig(`envoy.extensions.${name}.v3.${message}`, fields),
-  };
-}
+export { extension };
 
 /** Restores the address that the client dialled, before the rules redirected the connection. */
 export const originalDestination = extension('filters.listener.original_dst', 'OriginalDst');

@@ -2,12 +2,20 @@
  * Builds the static configuration of an injected Envoy. It does not depend on the cluster: the agent serves
  * destinations and grants (`mesh/xds`), and the rules (`mesh/cni`) choose by port how a connection is treated.
  */
-import type { EnvoyMessage } from '../../envoy/messages.ts';
+import { durationOf, type EnvoyMessage } from '../../envoy/messages.ts';
+import {
+  outsideApiParts,
+  tokenFetchTimeoutMs,
+  tokenName,
+  type OutsideApi,
+} from '../../envoy/outside-api.ts';
 import { unrestrictedGrants } from '../policy/grants.ts';
 import {
   applicationClusters,
   internalCluster,
   internalListeners,
+  leavesPod,
+  limits,
   passthroughCluster,
 } from './clusters.ts';
 import { grantsListener } from './grants-listener.ts';
@@ -22,6 +30,7 @@ import { admin, statusResources, type StatusOptions } from './status-listeners.t
 export interface SidecarOptions extends Omit<InboundOptions, 'fetchTimeout'>, StatusOptions {
   readonly mode: MeshMode;
   readonly socketPath: string;
+  readonly apis: readonly OutsideApi[];
 }
 
 export function sidecarBootstrap(options: SidecarOptions): EnvoyMessage {
@@ -70,10 +79,12 @@ function nodeMetadata(options: SidecarOptions, fetchTimeout: string): EnvoyMessa
 function staticResources(options: SidecarOptions, fetchTimeout: string): EnvoyMessage {
   const { mode, hasIpv6, socketPath } = options;
   const status = statusResources(options);
+  const apis = options.apis.map((api) => apiParts(api, options.identity));
   const listeners = [
     inboundListener({ ...options, fetchTimeout }),
     outboundListener(mode, hasIpv6, fetchTimeout),
     ...status.listeners,
+    ...apis.map(({ listener }) => listener),
   ];
   const clusters = [
     staticCluster(sidecar.clusters.agent, { pipe: { path: socketPath } }, speaksHttp2()),
@@ -81,6 +92,7 @@ function staticResources(options: SidecarOptions, fetchTimeout: string): EnvoyMe
     passthroughCluster(),
     ...applicationClusters(hasIpv6),
     ...status.clusters,
+    ...apis.flatMap((api) => api.clusters),
   ];
 
   // A permissive pod that no policy selected at its admission must serve while the agent is down. Until the agent has
@@ -92,6 +104,12 @@ function staticResources(options: SidecarOptions, fetchTimeout: string): EnvoyMe
     clusters.push(internalCluster(sidecar.unrestricted));
   }
   return { listeners, clusters };
+}
+
+function apiParts(api: OutsideApi, identity: string) {
+  const name = tokenName(api.name, identity === 'default' ? undefined : identity);
+  const secret = { name, sds_config: fromAgent('GRPC', durationOf(tokenFetchTimeoutMs)) };
+  return outsideApiParts(api, secret, { ...limits, ...leavesPod });
 }
 
 /** Without a limit Envoy warns at each start. The application decides how many clients it accepts. */

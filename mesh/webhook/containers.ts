@@ -1,6 +1,7 @@
 import { sidecar } from '../sidecar/sidecar.ts';
 import { sidecarBootstrap, type SidecarOptions } from '../sidecar/sidecar-bootstrap.ts';
 import { drainPath } from '../sidecar/status-listeners.ts';
+import { keyFolderOf, type ChosenApi } from './outside-apis.ts';
 import { recordVariable, type Container, type SidecarRecord } from './pod-spec.ts';
 
 export const redirectContainerName = 'sigil-redirect';
@@ -41,7 +42,7 @@ export function redirectContainer(
 
 export function proxyContainer(
   image: string,
-  envoy: Omit<SidecarOptions, 'podAddress'>,
+  envoy: Omit<SidecarOptions, 'podAddress' | 'apis'> & { readonly apis: readonly ChosenApi[] },
   record: SidecarRecord,
   envoyArguments: readonly string[],
   resources: object,
@@ -85,8 +86,27 @@ export function proxyContainer(
       preStop: { httpGet: { path: drainPath(record.drainSecret), port: sidecar.ports.status } },
     },
     securityContext,
-    volumeMounts: [{ name: socketVolumeName, mountPath: socketFolder, readOnly: true }],
+    volumeMounts: [
+      { name: socketVolumeName, mountPath: socketFolder, readOnly: true },
+      ...envoy.apis.flatMap(({ name, secret }) =>
+        secret ? { name: keyVolumeName(name), mountPath: keyFolderOf(name), readOnly: true } : [],
+      ),
+    ],
   };
+}
+
+/** Returns the volumes that only the sidecar mounts: the agent's socket, and the Secrets of static keys. */
+export function sidecarVolumes(driver: string, apis: readonly ChosenApi[]) {
+  const keys = apis.flatMap(({ name, secret: secretName }) =>
+    secretName
+      ? { name: keyVolumeName(name), secret: { secretName, items: [{ key: 'key', path: 'key' }] } }
+      : [],
+  );
+  return [{ name: socketVolumeName, csi: { driver, readOnly: true } }, ...keys];
+}
+
+function keyVolumeName(api: string): string {
+  return `sigil-key-${api}`;
 }
 
 function fromPod(name: string, fieldPath: string) {

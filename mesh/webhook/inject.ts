@@ -19,9 +19,11 @@ import {
   proxyContainer,
   redirectContainer,
   redirectContainerName,
+  sidecarVolumes,
   socketFolder,
   socketVolumeName,
 } from './containers.ts';
+import { chooseApis, type Apis } from './outside-apis.ts';
 import { ProbeRewriter } from './probe-rewriter.ts';
 import { sidecarResources, type ResourceRules } from './sidecar-resources.ts';
 import { sidecarArguments } from '../sidecar/sidecar-bootstrap.ts';
@@ -49,6 +51,7 @@ export interface InjectionSettings {
   /** What sets the redirect rules; `auto` uses the CNI plugin where Pod Security forbids the init container. */
   readonly rules: 'auto' | 'init' | 'cni';
   readonly hasIpv6: boolean;
+  readonly apis?: Apis | undefined;
   /** True in Compose and on a virtual machine, which have no hooks and no socket load balancer, and may have no route to an alias. */
   readonly isOutsideKubernetes?: boolean;
 }
@@ -143,11 +146,13 @@ function injectSidecar(
     },
     keepsClientAddress,
   };
+  const apis = chooseApis(options['sigil/apis'], settings.apis ?? {}, pod, record.identity);
   const envoy = {
     ...settings,
     ...record,
     plaintextPorts,
     usesClientAlias,
+    apis,
     serverFirstPorts: serverFirstPorts(options),
     probes: probes.routes,
     socketPath: `${socketFolder}/${settings.socketName}`,
@@ -175,7 +180,7 @@ function injectSidecar(
       resources: kept['resources'],
     };
   });
-  const socket = { name: socketVolumeName, csi: { driver: settings.csiDriver, readOnly: true } };
+  const ownVolumes = sidecarVolumes(settings.csiDriver, apis);
   const secrets = new Set([
     ...(pod.spec?.imagePullSecrets ?? []).map(({ name }) => name),
     ...settings.pullSecrets,
@@ -196,7 +201,10 @@ function injectSidecar(
       // A plugin that knows no aliases would show them to the application, so it must pass on no client's address.
       [cniAnnotations.clientAddress]: forCni('false'),
     },
-    '/spec/volumes': [...volumes.filter(({ name }) => name !== socketVolumeName), socket],
+    '/spec/volumes': [
+      ...volumes.filter(({ name }) => !ownVolumes.some((own) => own.name === name)),
+      ...ownVolumes,
+    ],
     '/spec/initContainers': [...added, ...ownInit],
     '/spec/containers': own,
   }).map(([path, value]) => ({ op: 'add' as const, path, value }));

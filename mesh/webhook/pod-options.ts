@@ -31,6 +31,12 @@ const range = z
   .transform((text): PortRange => [Number.parseInt(text, 10), Number(text.split('-').at(-1))])
   .refine(([first, last]) => first >= 1 && first <= last && last <= 65_535, portsRule);
 const ports = list.pipe(z.array(range).max(256)).transform(mergeRanges);
+const apisRule = 'must be names with ports from 1024 to 65535, such as "billing=9001,mail=9002"';
+const apiChoice = z
+  .string()
+  .regex(/^[-a-z\d]{1,40}=\d+$/, apisRule)
+  .transform((text) => ({ name: text.replace(/=.*/, ''), port: Number(text.replace(/.*=/, '')) }))
+  .refine(({ port }) => port >= 1024 && port <= 65_535, apisRule);
 export const networkSchema = z
   .string()
   .refine(
@@ -68,6 +74,11 @@ export const annotationsSchema = z.object({
   'sigil/permissive-ports': ports.describe(
     'These ports accept plaintext and mTLS in either mode. Their probes are not rewritten.',
   ),
+  'sigil/apis': list
+    .pipe(z.array(apiChoice).max(32))
+    .describe(
+      'Outside APIs with their ports on 127.0.0.1, such as `billing=9001`. The sidecar adds the token: docs/outside-apis.md.',
+    ),
   'sigil/client-address': z
     .enum(['true', 'false'], 'must be "true" or "false"')
     .default('true')

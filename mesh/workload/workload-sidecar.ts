@@ -2,6 +2,7 @@ import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { portsText, sidecar, type PortRange } from '../sidecar/sidecar.ts';
 import { redirectContainerName } from '../webhook/containers.ts';
 import { inject } from '../webhook/inject.ts';
+import type { Apis } from '../webhook/outside-apis.ts';
 import { meshLabel, type Container } from '../webhook/pod-spec.ts';
 import type { MeshWorkload } from './workload.ts';
 
@@ -9,6 +10,9 @@ interface SidecarSettings {
   readonly version: string;
   readonly trustDomain: string;
   readonly hasIpv6: boolean;
+  /** The outside APIs that the workload may name, and its SPIFFE ID, which each of them must list. */
+  readonly apis?: Apis;
+  readonly spiffeId?: string;
 }
 
 /**
@@ -37,7 +41,7 @@ export function injectedPodOf({ metadata, spec }: MeshWorkload, settings: Sideca
   const { patch } = inject(
     pod,
     { namespace, oldNodes: new Map() },
-    { ...settings, ...placeholders, identityOf: () => 'default' },
+    { ...settings, ...placeholders, identityOf: () => settings.spiffeId ?? 'default' },
   );
   const added = patch.find(({ path }) => path === '/spec/initContainers')?.value as
     Container[] | undefined;

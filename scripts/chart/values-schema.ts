@@ -97,6 +97,37 @@ const meshServices = z.record(
   }),
 );
 
+/** Agents and the webhook would not start with a wrong value, so Helm refuses what they refuse. */
+const meshApis = z.record(
+  matching(
+    /^[a-z]([-a-z\d]{0,38}[a-z\d])?$/,
+    'up to 40 lower-case letters, digits and inner dashes',
+  ),
+  z.strictObject({
+    host: matching(
+      /^([-a-z\d]+\.)*[a-z][-a-z\d]*$/,
+      'a DNS name in lower case, without scheme or port',
+    ),
+    remote_port: port.optional(),
+    header: matching(/^[-a-z\d]{1,64}$/, 'a header name in lower case').optional(),
+    prefix: matching(/^[ -~]{0,64}$/, 'up to 64 ASCII characters').optional(),
+    ca: matching(/-----BEGIN CERTIFICATE-----/, 'certificates in PEM').optional(),
+    spiffe_ids: z
+      .array(
+        matching(
+          /^spiffe:\/\/[-a-z\d._]+(\/[-\w.]+)*\/([-\w.]+|\*)$/,
+          'a SPIFFE ID, which may end with /*',
+        ),
+      )
+      .min(1),
+    audience: text.min(1).optional(),
+    url: matching(/^https:\/\/[^\s/@#]+(\/[^\s#]*)?$/, 'an https:// URL').optional(),
+    grant: z.enum(['token_exchange', 'jwt_bearer', 'client_assertion']).optional(),
+    parameters: textMap.optional(),
+    secret: segment.optional(),
+  }),
+);
+
 /** The source of the chart's values.schema.json. */
 export const valuesSchema = z.strictObject({
   // Helm passes it to every subchart.
@@ -189,6 +220,7 @@ export const valuesSchema = z.strictObject({
   mesh: block({
     enabled: flag,
     services: meshServices,
+    apis: meshApis,
     workloads: z.record(label, z.union([text, kubeObject])),
     legacySidecars: z.enum(['auto', 'support', 'ignore']),
     proxy: block({ image: container.image }),
@@ -210,6 +242,18 @@ export const valuesSchema = z.strictObject({
       image: true,
     }),
   }),
+  oidcDiscovery: block({
+    issuer: matching(
+      /^(https:\/\/[\w.-]+(:\d{1,5})?(\/[\w./-]*)?)?$/,
+      'https://HOST[:PORT][/PATH]',
+    ),
+    ingress: block({
+      enabled: flag,
+      className: objectName,
+      annotations: textMap,
+      tlsSecret: objectName,
+    }),
+  }).optional(),
   console: block({
     enabled: flag,
     url: matching(/^(https:\/\/[\w.-]+(:\d{1,5})?\/?)?$/, 'https://HOST[:PORT]'),

@@ -32,6 +32,9 @@ spec:
     {{- if and .Values.console.enabled .Values.console.url }}
     - { from: {{ toJson .Values.console.from }}, ports: [{ port: console }] }
     {{- end }}
+    {{- if (.Values.oidcDiscovery).issuer }}
+    - { ports: [{ port: oidc }] }
+    {{- end }}
     {{- with .Values.networkPolicy.serverIngress }}{{ toYaml . | nindent 4 }}{{ end }}
 {{- end }}
 ---

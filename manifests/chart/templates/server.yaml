@@ -97,6 +97,9 @@ spec:
           ports:
             - { name: grpc, containerPort: 8081 }
             - { name: health, containerPort: 8080 }
+            {{- if (.Values.oidcDiscovery).issuer }}
+            - { name: oidc, containerPort: 8444 }
+            {{- end }}
             {{- if .Values.hardened.enabled }}
             - { name: fleet, containerPort: 8083 }
             {{- end }}

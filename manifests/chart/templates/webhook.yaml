@@ -132,6 +132,9 @@ spec:
             {{- else if $settings.account_id_template }}
             - {{ print "-accountIDTemplate=" $settings.account_id_template | quote }}
             {{- end }}
+            {{- with $mesh.apis }}
+            - {{ print "-apis=" (toRawJson .) | replace "$" "$$" | toRawJson }}
+            {{- end }}
             {{- with $settings.cluster_domain }}
             - {{ print "-clusterDomain=" . | quote }}
             {{- end }}

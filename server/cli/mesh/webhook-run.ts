@@ -16,7 +16,9 @@ import { createLog } from '../../../common/log/pino-logger.ts';
 import { parseSpiffeId } from '../../../common/spiffe/spiffe-id.ts';
 import { parseTrustDomain } from '../../../common/spiffe/trust-domain.ts';
 import { parseTemplate } from '../../../common/template/template.ts';
+import { parseJsonAs } from '../../../common/text/json-as.ts';
 import type { InjectionSettings } from '../../../mesh/webhook/inject.ts';
+import { apisSchema } from '../../../mesh/webhook/outside-apis.ts';
 import { inField } from '../../registrar/model/desired-entry.ts';
 import { defaultAccountId } from '../../registrar/registrar-config.ts';
 import { accountData } from '../../registrar/templates/template-data.ts';
@@ -41,6 +43,7 @@ const flags = {
   clusterDomain: stringFlag('The DNS domain of the cluster, for that template', 'cluster.local'),
   csiDriver: stringFlag("The driver that mounts the folder of the agent's socket", 'csi.spiffe.io'),
   socketName: stringFlag('The name of the socket in that folder', 'spire-agent.sock'),
+  apis: stringFlag("The outside APIs that pods may name, as the chart's mesh.apis in JSON", '{}'),
   port: intFlag('The port to listen on', 8443),
 };
 
@@ -99,6 +102,7 @@ function settingsOf(given: FlagValues<typeof flags>, version: string): Injection
   // Assume that all nodes have IPv6 if this node's kernel does.
   return {
     ...given,
+    apis: parseJsonAs(apisSchema, given.apis, '-apis'),
     pullSecrets: given.pullSecret,
     version,
     rules,

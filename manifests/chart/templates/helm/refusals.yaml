@@ -6,6 +6,17 @@
 {{- if and .ha.replicas (not .ha.enabled) }}
 {{- fail "ha.replicas: needs ha.enabled, or there is one server" }}
 {{- end }}
+{{- range $name, $api := .mesh.apis }}
+{{- if eq (empty $api.secret) (empty $api.audience) }}
+{{- fail (printf "mesh.apis.%s: needs either audience, for a token, or secret, for a static key" $name) }}
+{{- end }}
+{{- if or (and $api.url $api.secret) (and (or $api.grant $api.parameters) (not $api.url)) }}
+{{- fail (printf "mesh.apis.%s: grant and parameters need url, and url excludes secret" $name) }}
+{{- end }}
+{{- end }}
+{{- if and ((.oidcDiscovery).ingress).enabled (not .oidcDiscovery.issuer) }}
+{{- fail "oidcDiscovery.ingress.enabled: needs oidcDiscovery.issuer" }}
+{{- end }}
 {{- $upstreams := compact (list .server.upstreamSpire.address (.server.upstreamCertManager).issuer) }}
 {{- if gt (len $upstreams) 1 }}
 {{- fail "server.upstreamSpire, server.upstreamCertManager: only one may name an upstream authority" }}
