@@ -31,6 +31,8 @@ const floorScript = `require('koffi'); require('node:tls').createSecureContext({
   require('node:crypto').generateKeyPairSync('ec', { namedCurve: 'P-256' });
   require('node:fs').rmSync(process.argv[1], { force: true });
   require('node:http2').createServer().listen(process.argv[1]);`;
+const unusedToken =
+  'sds { tokens "api" { spiffe_ids = ["spiffe://demo.test/idle"], audience = "api" } }';
 const built = buildPrograms();
 // Node would parse and keep these certificates; no default installation sets it.
 delete process.env['NODE_EXTRA_CA_CERTS'];
@@ -67,6 +69,7 @@ async function startAgents(
   const variants: Record<string, AgentOptions> = {
     [kind]: {},
     ...(programs === built && { [`${kind}, sync_interval 5s`]: { syncInterval: '5s' } }),
+    ...(programs === built && { [`${kind}, with sds.tokens`]: { settings: [unusedToken] } }),
     [`${kind}, metrics and health`]: { sections },
   };
   const subjects: Subject[] = [];

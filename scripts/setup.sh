@@ -29,6 +29,7 @@ peer goclients 'go-spiffe and the HCL parser (Go)' 'bash scripts/setup-goclients
 peer test-plugin 'an external plugin (Go)' 'bash scripts/setup-test-plugin.sh'
 peer spire-plugin "SPIRE's aws_pca as an external plugin (Go)" 'bash scripts/setup-spire-plugin.sh'
 peer spiffe-helper 'spiffe-helper (Go)' 'bash scripts/setup-spiffe-helper.sh'
+peer keycloak 'Keycloak (Maven)' 'bash scripts/setup-keycloak.sh'
 peer pebble 'Pebble, an ACME server (Go)' 'bash scripts/setup-pebble.sh'
 peer chromium 'Chromium and fonts (apt)' 'bash scripts/setup-chromium.sh'
 peer attestor-tools 'ssh-keygen, swtpm, tpm2-tools, dbus-daemon, iproute2, zsh and fish (apt)' 'bash scripts/setup-attestor-tools.sh'
@@ -52,7 +53,7 @@ peers_of() {
     local) echo envoy postgres ;;
     attestors) echo attestor-tools ;;
     clouds) echo spire spire-plugin attestor-tools moto postgres ;;
-    clients) echo clients h2load ;;
+    clients) echo clients h2load keycloak envoy ;;
     compose) echo docker images envoy ;;
     spire) echo spire vault goclients test-plugin spiffe-helper pebble attestor-tools postgres mariadb envoy ;;
     mesh) echo mesh-tools envoy ;;

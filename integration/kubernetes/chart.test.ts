@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
+import { keyFolderOf } from '../../mesh/webhook/outside-apis.ts';
 import { overlays, renderBase, renderDriver, renderOverlay } from '../../scripts/chart/folders.ts';
 import {
   chartFolder,
@@ -91,6 +92,9 @@ suite('the chart', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
   const balancer = 'server.service.type=LoadBalancer';
   const paris = 'clusters.paris.kubeconfigSecret=paris';
   for (const [value, reason] of Object.entries({
+    'mesh.apis.a.host=a.test,mesh.apis.a.spiffe_ids={spiffe://a.test/a}':
+      /mesh.apis.a: needs either audience/,
+    'oidcDiscovery.ingress.enabled=true': /needs oidcDiscovery.issuer/,
     'trustdomain=a.test': /'trustdomain' not allowed/,
     'agent.resources.limit.cpu=1': /\/agent\/resources.*'limit' not allowed/,
     'trustDomain=spiffe://a.test': /\/trustDomain.*must be .*without spiffe:/,
@@ -226,7 +230,12 @@ suite('the chart', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
 
   test('both programs accept the configuration rendered with every value set', async () => {
     const configOf = configsOf(render(serversCluster, '-f', everything));
-    await prepareAgentPlugins(loadAgentConfig(configOf('agent')).plugins);
+    const agent = loadAgentConfig(configOf('agent'));
+    await prepareAgentPlugins(agent.plugins);
+    assert.partialDeepStrictEqual(agent.sds.tokens, {
+      billing: { grant: 'jwt_bearer', parameters: { scope: 'read "all"', client_id: 'web' } },
+      mail: { key_file: `${keyFolderOf('mail')}/key` },
+    });
     const server = loadServerConfig(configOf('server'));
     await prepareServerPlugins(server.plugins);
     assert.deepEqual(

@@ -7,6 +7,7 @@ import { stripTypeScriptTypes } from 'node:module';
 import { dirname } from 'node:path';
 import { after, afterEach, before, suite, test } from 'node:test';
 import { helmPath } from '../../scripts/chart/render.ts';
+import { claimsOf } from '../harness/outside-api.ts';
 import { eventually, PermanentFailure, when } from '../harness/poll.ts';
 import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
 import { Deployment } from '../kubernetes/deployment.ts';
@@ -15,6 +16,7 @@ import { failuresIn, trafficProgram, type Counts } from './traffic.ts';
 
 const namespaces = ['outside', 'permissive', 'strict'];
 const dashboardFile = 'observability/grafana/dashboards/sigil-mesh.json';
+const vendor = 'vendor.outside.svc.cluster.local';
 const psql = 'PGPASSWORD=pw psql -U app -d postgres -qAt';
 
 /**
@@ -162,7 +164,9 @@ suite(
         kubectl -n sigil create secret generic sigil-database \
           --from-literal=connection_string='host=postgres.database.svc dbname=sigil user=sigil password=sigil sslmode=disable'
         kubectl -n database rollout status deployment/postgres --timeout=400s
-        helm install sigil manifests/chart -n sigil -f manifests/chart/values/ha.yaml --wait --timeout 10m`);
+        openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=vendor -addext subjectAltName=DNS:${vendor} -keyout $work/vendor.key -out $work/vendor.crt 2>/dev/null
+        helm install sigil manifests/chart -n sigil -f manifests/chart/values/ha.yaml -f integration/mesh/vendor-values.yaml \
+          --set-file mesh.apis.billing.ca=$work/vendor.crt --set-file mesh.apis.mail.ca=$work/vendor.crt --wait --timeout 10m`);
       // tcpdump stops with the node.
       await sh(
         'tcpdump -Z root -i any -U -w $work/capture tcp and not host 127.0.0.1 and not port 6443 </dev/null >/dev/null 2>&1 &',
@@ -471,6 +475,50 @@ suite(
       }
       await untilEachClientHasMet(3);
       await sh(`${kubectl} delete pod/load deployment/rolling --wait=false`);
+    });
+
+    test("a pod calls an outside API with a JWT-SVID whose key the chart publishes, and with a Secret's key that rotates", async () => {
+      const setKey = (key: string) =>
+        `kubectl -n permissive create secret generic mail --from-literal key=${key} --dry-run=client -o yaml | kubectl apply -f -`;
+      await sh(`kubectl -n outside create secret tls vendor --cert $work/vendor.crt --key $work/vendor.key
+        ${setKey('first')}
+        kubectl apply -f integration/mesh/vendor.yaml`);
+      const asCustomer = (script: string) => () =>
+        runScript('outside', script, 'permissive/customer');
+      const jwt = await converges(
+        'the API gets a token',
+        asCustomer('curl -sS localhost:9001'),
+        /^Bearer /,
+      );
+      assert.partialDeepStrictEqual(claimsOf(jwt), {
+        iss: 'https://sigil.example.org',
+        sub: 'spiffe://example.org/ns/permissive/sa/client',
+      });
+      const { kid } = claimsOf(`.${jwt.slice('Bearer '.length)}`);
+      assert.ok(
+        (await asCustomer('curl -sS sigil-oidc.sigil/keys')()).includes(`"${String(kid)}"`),
+      );
+
+      const askMail = asCustomer('[ ! -e /run/sigil-keys ]; curl -sS localhost:9002');
+      await converges('the API gets the key', askMail, 'Bearer first');
+      // A change of the pod makes the kubelet update its volumes at once.
+      await converges(
+        'the API gets the new key',
+        async () => {
+          await sh(
+            `${setKey('second')}; kubectl -n permissive annotate --overwrite pod customer nudge=$RANDOM`,
+          );
+          return askMail();
+        },
+        'Bearer second',
+      );
+      const stranger = object(
+        'Pod',
+        'permissive/stranger',
+        { serviceAccountName: 'web', containers: [{ name: 'a', image: 'a' }] },
+        { annotations: { 'sigil/apis': 'billing=9001' } },
+      );
+      await assert.rejects(sigil.cluster.apply(stranger), /sa\/web may not use/);
     });
 
     test('the API server refuses a malformed policy', async () => {

@@ -38,8 +38,29 @@ registration:
   settings: { class_name: bank, watch_classless: true, ignore_namespaces: ['^a\.b$'] }
 mesh:
   services:
-    shop/legacy: { spiffe_ids: ['spiffe://example.org/legacy'], addresses: [192.0.2.7] }
+    shop/legacy: { spiffe_ids: ['spiffe://example.org/legacy'], addresses: [192.0.2.7], alpn: [h2] }
+  apis:
+    billing:
+      host: api.example.com
+      remote_port: 8443
+      spiffe_ids: ['spiffe://example.org/ns/shop/*']
+      audience: https://login.example.com
+      url: https://login.example.com/token?tenant=a&b
+      grant: jwt_bearer
+      parameters: { scope: read "all", client_id: web }
+      ca: "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"
+    mail:
+      {
+        host: mail.example.com,
+        spiffe_ids: ['spiffe://example.org/web'],
+        secret: mail,
+        header: x-key,
+        prefix: 'Key ',
+      }
   webhook: { replicas: 3, port: 9443, hostNetwork: true }
+oidcDiscovery:
+  issuer: https://id.example.org/sigil
+  ingress: { enabled: true, className: traefik, annotations: { a: b }, tlsSecret: oidc }
 postgres: { secret: database }
 ha: { enabled: true, replicas: 3 }
 hardened:
