@@ -17,6 +17,7 @@ peer docker 'Docker (apt), Compose (conda-forge or Go) and the images of Sigil, 
 peer kubeadm 'Kubernetes 1.34 (conda-forge), CoreDNS and the CSI driver (Go); containerd and network tools (apt)' \
   "bash $cluster/packages.sh --node; bash $cluster/build.sh --like kubeadm; bash $cluster/build-addons.sh"
 peer kubernetes 'the newest Kubernetes (Go)' "bash $cluster/build.sh"
+peer cilium 'Cilium (Go); clang and ipset (apt)' 'bash scripts/setup-cilium.sh'
 peer spire 'SPIRE (Go)' "bash scripts/setup-spire.sh ${SIGIL_SPIRE:-v1.15.3}"
 peer clients 'gRPC and SPIFFE clients (Go, Maven, pip, Cargo)' \
   'bash integration/clients/build.sh all; node integration/clients/python/python-grpcio.ts'
@@ -34,6 +35,7 @@ peer pebble 'Pebble, an ACME server (Go)' 'bash scripts/setup-pebble.sh'
 peer chromium 'Chromium and fonts (apt)' 'bash scripts/setup-chromium.sh'
 peer attestor-tools 'ssh-keygen, swtpm, tpm2-tools, dbus-daemon, iproute2, zsh and fish (apt)' 'bash scripts/setup-attestor-tools.sh'
 peer mesh-tools 'nftables, iproute2, jq, busybox, curl, HAProxy and systemd (apt)' 'bash scripts/mesh-lab.sh true'
+peer kernels 'Linux 5.10 and 6.1 (unpacked from Debian); qemu (apt)' 'bash scripts/setup-kernels.sh'
 peer postgres 'PostgreSQL (apt)' 'bash scripts/setup-postgres.sh'
 peer mariadb 'MariaDB (apt)' 'bash scripts/setup-mariadb.sh'
 peer pgbouncer 'PgBouncer (apt)' 'bash scripts/setup-pgbouncer.sh'
@@ -59,6 +61,7 @@ peers_of() {
     mesh) echo mesh-tools envoy ;;
     mesh:clients) echo mesh-tools envoy clients ;;
     mesh:cluster) echo docker images kubeadm envoy helm mesh-tools apps ;;
+    platforms) echo docker kubeadm cilium envoy helm mesh-tools kernels ;;
     console) echo docker kubeadm envoy helm chromium ;;
     kubernetes) echo docker images kubeadm kubernetes envoy helm spire cert-manager ;;
     *)

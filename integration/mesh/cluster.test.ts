@@ -420,7 +420,7 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
         );
         // On n1 the runtime now uses a configuration into which nothing can be chained.
         await sh(
-          `cd /etc/cni/net.d; jq '{cniVersion, name} + .plugins[0]' 10-bridge.conflist >bare; mv bare 00-bare.conf`,
+          `cd /etc/cni/net.d; jq '{cniVersion, name} + .plugins[0]' *.conflist >bare; mv bare 00-bare.conf`,
         );
         await placeAgents('{"kubernetes.io/hostname":"n1"}');
         try {

@@ -162,7 +162,11 @@ containerd --config "$node/containerd.toml" >"$logs/containerd.log" 2>&1 &
 [ "$index" != 1 ] || start_api_server
 await api /readyz
 [ "$index" != 1 ] || start_controllers
-[ -z "$like" ] || start_proxy
+if [ -n "$cilium" ]; then
+  bash "$(dirname "${BASH_SOURCE[0]}")/cilium.sh" run "$node" >"$logs/cilium.log" 2>&1 &
+elif [ -n "$like" ]; then
+  start_proxy
+fi
 await ctr version
 await is_node_ready
 await api /api/v1/namespaces/default/serviceaccounts/default

@@ -13,12 +13,12 @@ start_node() {
   "$here/unpack-images.sh" "$node/containerd" "$images"/*.tar "${archives[@]}"
   ln -s "$packages"/usr/lib/cni/* "$node/cni-bin/"
   write_containerd_config "$node"
-  write_network_config "$node" "$pod_subnet"
+  [ -n "$cilium" ] || write_network_config "$node" "$pod_subnet"
   write_kubelet_config "$node" "$node_name"
   write_proxy_config "$node" "$node_name"
   local cluster_folder=$run control_plane_ip
   control_plane_ip=$(node_ip_of 1)
-  declare -p node like cluster_folder bin packages pki index node_name node_ip control_plane_ip archives apiserver_flags |
+  declare -p node like cilium cilium_values cluster_folder bin packages pki index node_name node_ip control_plane_ip archives apiserver_flags |
     sed 's/^declare -- /declare -g /; s/^declare -a /declare -ga /' >"$node/variables.sh"
   make_cgroups "$node"
   (enter_node "$node") &
@@ -170,12 +170,15 @@ await_init() {
 }
 
 write_nsexec() {
-  local node=$1 name=$2
+  local node=$1 name=$2 join_cgroup=''
+  # Cilium translates ClusterIPs only for the processes of the node's cgroup.
+  [ -z "$cilium" ] || join_cgroup="echo \$\$ >$(grep /unified/ "$node/cgroups")/cgroup.procs"
   cat >"$node/nsexec" <<SH
 #!/usr/bin/env bash
 # Runs a command on the node: its network, mounts, PIDs and cgroup root.
 [ \$# -gt 0 ] || set -- bash
 export KUBECONFIG=$pki/admin-$name.conf KUBECACHEDIR=$run/kubectl-cache PATH=$bin:\$PATH
+$join_cgroup
 exec nsenter -t $(cat "$node/init.pid") -n -m -p -C -u -i --wdns="\$PWD" -- "\$@"
 SH
   chmod +x "$node/nsexec"

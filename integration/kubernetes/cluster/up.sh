@@ -12,6 +12,7 @@
 #
 # --like kubeadm: tier 2 as kubeadm, kind and minikube set it up: kubelets with certificates that they sign
 #         themselves, kube-proxy, CoreDNS; and pods of a `system-` priority only where a quota names them, as on GKE.
+#         With SIGIL_CILIUM set to values of its chart, Cilium replaces the CNI bridge and kube-proxy; see cilium.sh.
 #
 # FOLDER/env.sh has the variables that a client needs. The folder must not be below /var/lib, /var/log or /run.
 set -euo pipefail
@@ -42,6 +43,8 @@ done
 
 if [ "$tier" = 1 ]; then "$here/packages.sh"; else "$here/packages.sh" --node; fi
 bin=$("$here/build.sh" ${version:+--version "$version"} ${like:+--like "$like"})
+cilium='' cilium_values=${like:+${SIGIL_CILIUM:-}}
+[ -z "$cilium_values" ] || cilium=$(bash "$here/../../../scripts/setup-cilium.sh")
 [ ! -e "$run" ] || "$here/down.sh" "$run"
 mkdir -p "$run"/{logs,pki,etcd}
 api_url=https://127.0.0.1:$([ "$tier" = 1 ] && echo "$port" || echo 443)
