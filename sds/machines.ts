@@ -23,8 +23,8 @@ export const sotwMachine: StreamMachine<SotwState, SotwEvent, SotwResponse> = {
   step: stepSotw,
   wakeMs: sotwWakeMs,
   decode(bytes, limits) {
-    const { node, typeUrl, names, nonce, refusal } = decodeDiscoveryRequest(bytes, limits);
-    return { event: { kind: 'request', names, nonce, refusal }, node, typeUrl };
+    const { node, typeUrl, ...request } = decodeDiscoveryRequest(bytes, limits);
+    return { event: { kind: 'request', ...request }, node, typeUrl };
   },
   encode: encodeDiscoveryResponse,
   itemsOf: ({ items }) => items,

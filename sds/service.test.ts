@@ -216,6 +216,24 @@ test('SDS rolls a rejected certificate back to the last good one, and still push
   assert.equal(await stream.unread(), 1);
 });
 
+test('SDS logs an answer that has the newest nonce, an older version and no error', async () => {
+  const sds = sdsFixture(viewOf(1));
+  const stream = openSotw(sds.served);
+  const first = await subscribed(stream, ['default']);
+  const logged = () => sds.log.lines.filter((line) => line.includes('another version')).length;
+  await sds.publish(viewOf(2));
+  const { nonce } = await stream.next();
+  assert.equal(logged(), 0);
+  stream.send({
+    resource_names: ['default'],
+    version_info: first.version_info,
+    response_nonce: nonce,
+  });
+  await sds.clock.advance(1);
+  assert.equal(await stream.unread(), 0);
+  assert.equal(logged(), 1);
+});
+
 test('SDS traces a NACK on the bundle’s stream to the certificate of the same Envoy', async () => {
   const sds = sdsFixture(viewOf(1));
   const { peer } = new FakePeer(7);

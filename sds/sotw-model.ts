@@ -4,6 +4,7 @@ import type { Sendable } from './subscription.ts';
 /** A response that Envoy has not ACKed or NACKed yet. */
 interface InFlight {
   readonly nonce: string;
+  readonly versionInfo: string;
   readonly items: readonly Sendable[];
   /** Monotonic, like every time in this file. */
   readonly sentAtMs: number;
@@ -37,6 +38,8 @@ export type SotwEvent =
       readonly kind: 'request';
       readonly names: readonly string[];
       readonly nonce: string;
+      /** The version that the client holds. Clients may omit it. */
+      readonly versionInfo?: string;
       /** The message in Envoy's error_detail. */
       readonly refusal: string | undefined;
     }

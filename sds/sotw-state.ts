@@ -98,14 +98,18 @@ function applyRequest(
     notes.push({ kind: 'stale' });
     return state;
   }
-  const answered = applyAckOrNack(state, event.refusal, notes);
+  const answered = applyAckOrNack(state, event, notes);
   const next = watchNames(answered, event.names, context, policy, notes);
   if (!state.hasRequest) notes.push({ kind: 'first' });
   else if (next.subscriptions !== answered.subscriptions) notes.push({ kind: 'change' });
   return next;
 }
 
-function applyAckOrNack(state: SotwState, refusal: string | undefined, notes: Note[]): SotwState {
+function applyAckOrNack(
+  state: SotwState,
+  { refusal, versionInfo = '' }: Extract<SotwEvent, { kind: 'request' }>,
+  notes: Note[],
+): SotwState {
   const { inFlight } = state;
   if (inFlight === undefined) return state;
   const subscriptions = new Map(state.subscriptions);
@@ -118,6 +122,9 @@ function applyAckOrNack(state: SotwState, refusal: string | undefined, notes: No
     // version_info.
     for (const item of inFlight.items) update(item, (sub) => acknowledge(sub, item.version));
     notes.push({ kind: 'ack', sentAtMs: inFlight.sentAtMs });
+    if (versionInfo !== '' && versionInfo !== inFlight.versionInfo) {
+      notes.push({ kind: 'other_version', sent: inFlight.versionInfo, held: versionInfo });
+    }
   } else {
     const nack = classifyNack(refusal);
     const blamed = inFlight.items.filter(
@@ -206,16 +213,17 @@ function flush(
   }
   const responses = state.responses + 1;
   const nonce = `${policy.nonceTag}-${responses}`;
+  const versionInfo = setVersion(subscriptions.values());
   const next: SotwState = {
     ...state,
     subscriptions,
     responses,
     lastNonce: nonce,
-    inFlight: { nonce, items, sentAtMs: context.monotonicMs },
+    inFlight: { nonce, versionInfo, items, sentAtMs: context.monotonicMs },
     unackedSinceMs: state.unackedSinceMs ?? context.monotonicMs,
     writing: true,
   };
-  return [next, { nonce, versionInfo: setVersion(subscriptions.values()), items }];
+  return [next, { nonce, versionInfo, items }];
 }
 
 /**

@@ -52,6 +52,12 @@ export class StreamObserver {
           telemetry.request(protocol, 'ack');
           telemetry.acknowledged(Math.floor(this.#clock.monotonic()) - note.sentAtMs);
           break;
+        case 'other_version':
+          this.log.warn('The client answered a response with another version, but gave no error', {
+            version_info: note.held,
+            expected: note.sent,
+          });
+          break;
         case 'nack':
           telemetry.request(protocol, 'nack');
           this.#observeNack(note);

@@ -45,6 +45,8 @@ export interface StreamPolicy {
 export type Note =
   | { readonly kind: 'first' | 'change' | 'stale' | 'stalled' | 'resumed' }
   | { readonly kind: 'ack'; readonly sentAtMs: number }
+  /** An ACK names another version than its response had, so the client may not have applied it. */
+  | { readonly kind: 'other_version'; readonly sent: string; readonly held: string }
   | {
       readonly kind: 'nack';
       readonly refusal: ClassifiedNack;

@@ -119,7 +119,7 @@ export class ApiWatchSource implements PushSource {
 
   #parse(item: unknown): Pod | undefined {
     try {
-      return parsePod(item);
+      return parsePod(item, this.#options.log);
     } catch (error) {
       // One malformed pod must not cost the other pods their identities.
       this.#options.log.warn('Skipping a malformed pod from the API server', {

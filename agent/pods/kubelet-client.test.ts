@@ -203,6 +203,18 @@ test('KubeletClient uses plaintext HTTP without credentials on the read-only por
   );
 });
 
+test('KubeletClient names the setting when the read-only port takes TLS', async (t) => {
+  const { kubelet, clock } = await setUp(t);
+  const client = new KubeletClient({
+    endpoint: { kind: 'read_only', port: kubelet.port },
+    reloadIntervalMs: 1,
+    clock,
+    log: silentLogger,
+  });
+  t.after(() => client.close());
+  await assert.rejects(client.fetchPods(signal), /takes TLS, set it as kubelet_secure_port/);
+});
+
 test('KubeletClient trims the token, and rereads it immediately after a 401', async (t) => {
   const { kubelet, client } = await setUp(t);
   const tokenPath = file('  first\n');

@@ -92,7 +92,17 @@ export class KubeletClient {
       return await this.#body.read(response);
     } catch (error) {
       signal.throwIfAborted();
-      throw deadline.signal.aborted ? (deadline.signal.reason as Error) : error;
+      if (deadline.signal.aborted) throw deadline.signal.reason as Error;
+      if (
+        this.#url.protocol === 'http:' &&
+        (error as NodeJS.ErrnoException).code === 'ECONNRESET'
+      ) {
+        throw new Error(
+          `${messageOf(error)}; if port ${this.#url.port} takes TLS, set it as kubelet_secure_port and not as kubelet_read_only_port`,
+          { cause: error },
+        );
+      }
+      throw error;
     } finally {
       cancel();
     }

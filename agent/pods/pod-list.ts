@@ -98,7 +98,7 @@ export class PodListReader {
 
   #parse(item: unknown): Pod | undefined {
     try {
-      return parsePod(item);
+      return parsePod(item, this.#log);
     } catch (error) {
       // One malformed item must not cost the other pods their identities.
       this.#log.warn('Skipping a malformed pod from the kubelet', { reason: messageOf(error) });

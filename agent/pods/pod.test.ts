@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { silentLogger, type LogFields } from '../../common/log/logger.ts';
 import { decodePod, parsePod } from './pod.ts';
 
 const vectors = new URL('../../testkit/vectors/kubernetes/v1.37.2/', import.meta.url);
@@ -30,13 +31,19 @@ test('parsePod converts a mirror pod to the static pod that the kubelet lists', 
   assert.deepEqual({ ...mirror, labels: [] }, { ...own, labels: [] });
 });
 
-test('parsePod gives an empty ID to a waiting container and to one with a malformed ID', () => {
+test('parsePod gives an empty ID to a waiting container, and logs one with a malformed ID', () => {
   const statuses = [
     { name: 'waiting', image: 'app', imageID: '' },
     { name: 'malformed', containerID: 'no scheme' },
     { name: 'crio', containerID: 'cri-o://abc' },
   ];
-  const pod = parsePod({ metadata: { uid: 'u' }, status: { containerStatuses: statuses } });
+  const warned: unknown[] = [];
+  const log = {
+    ...silentLogger,
+    warn: (_: string, fields?: LogFields) => void warned.push(fields?.['container']),
+  };
+  const pod = parsePod({ metadata: { uid: 'u' }, status: { containerStatuses: statuses } }, log);
+  assert.deepEqual(warned, ['malformed']);
   assert.deepEqual(
     pod.containers.map((container) => container.containerId),
     ['', '', 'abc'],

@@ -1,4 +1,5 @@
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { silentLogger, type Logger } from '../../common/log/logger.ts';
 import { k8s } from '../../proto/gen/kubernetes-pods.js';
 
 /** One container's status. The values come from the kubelet, never from the pod's author. */
@@ -36,48 +37,54 @@ export interface Pod {
 /**
  * Parses one item of a pod list. Converts a mirror pod, which represents a static pod in the API
  * server, to the form that the kubelet lists. Throws INVALID_ARGUMENT if it has no UID or an
- * ambiguous label.
+ * ambiguous label, and logs a malformed container ID.
  */
-export function parsePod(item: unknown): Pod {
+export function parsePod(item: unknown, log: Logger = silentLogger): Pod {
   const { metadata, spec, status } = record(item);
   const meta = record(metadata);
   const specification = record(spec);
   const state = record(status);
-  return finish({
-    uid: text(meta['uid']),
-    name: text(meta['name']),
-    namespace: text(meta['namespace']),
-    serviceAccount: text(specification['serviceAccountName']),
-    nodeName: text(specification['nodeName']),
-    labels: Object.entries(record(meta['labels'])).map(([key, value]) => [key, text(value)]),
-    annotations: record(meta['annotations']),
-    owners: list(meta['ownerReferences']).map((owner) => ({
-      kind: text(owner['kind']),
-      name: text(owner['name']),
-      uid: text(owner['uid']),
-    })),
-    containers: list(state['containerStatuses']).map(container),
-    initContainers: list(state['initContainerStatuses']).map(container),
-    ephemeralContainers: list(state['ephemeralContainerStatuses']).map(container),
-  });
+  return finish(
+    {
+      uid: text(meta['uid']),
+      name: text(meta['name']),
+      namespace: text(meta['namespace']),
+      serviceAccount: text(specification['serviceAccountName']),
+      nodeName: text(specification['nodeName']),
+      labels: Object.entries(record(meta['labels'])).map(([key, value]) => [key, text(value)]),
+      annotations: record(meta['annotations']),
+      owners: list(meta['ownerReferences']).map((owner) => ({
+        kind: text(owner['kind']),
+        name: text(owner['name']),
+        uid: text(owner['uid']),
+      })),
+      containers: list(state['containerStatuses']).map(container),
+      initContainers: list(state['initContainerStatuses']).map(container),
+      ephemeralContainers: list(state['ephemeralContainerStatuses']).map(container),
+    },
+    log,
+  );
 }
 
 /** Decodes a core/v1 protobuf pod, as the kubelet's Pods API sends it. */
-export function decodePod(bytes: Uint8Array): Pod {
+export function decodePod(bytes: Uint8Array, log: Logger = silentLogger): Pod {
   const { metadata, spec, status } = k8s.io.api.core.v1.Pod.decode(bytes);
-  return finish({
-    uid: metadata?.uid ?? '',
-    name: metadata?.name ?? '',
-    namespace: metadata?.namespace ?? '',
-    serviceAccount: spec?.serviceAccountName ?? '',
-    nodeName: spec?.nodeName ?? '',
-    labels: Object.entries(metadata?.labels ?? {}),
-    annotations: metadata?.annotations ?? {},
-    owners: (metadata?.ownerReferences ?? []).map(({ kind, name, uid }) => ({ kind, name, uid })),
-    containers: (status?.containerStatuses ?? []).map(decodedContainer),
-    initContainers: (status?.initContainerStatuses ?? []).map(decodedContainer),
-    ephemeralContainers: (status?.ephemeralContainerStatuses ?? []).map(decodedContainer),
-  });
+  return finish(
+    {
+      uid: metadata?.uid ?? '',
+      name: metadata?.name ?? '',
+      namespace: metadata?.namespace ?? '',
+      serviceAccount: spec?.serviceAccountName ?? '',
+      nodeName: spec?.nodeName ?? '',
+      labels: Object.entries(metadata?.labels ?? {}),
+      annotations: metadata?.annotations ?? {},
+      owners: (metadata?.ownerReferences ?? []).map(({ kind, name, uid }) => ({ kind, name, uid })),
+      containers: (status?.containerStatuses ?? []).map(decodedContainer),
+      initContainers: (status?.initContainerStatuses ?? []).map(decodedContainer),
+      ephemeralContainers: (status?.ephemeralContainerStatuses ?? []).map(decodedContainer),
+    },
+    log,
+  );
 }
 
 /** Returns the regular, init and ephemeral containers of the pod. */
@@ -85,9 +92,10 @@ export function containersOf(pod: Pod): readonly PodContainer[] {
   return [...pod.containers, ...pod.initContainers, ...pod.ephemeralContainers];
 }
 
+/** A pod whose container IDs still have their scheme. */
 type Draft = Pod & { readonly annotations: Readonly<Record<string, unknown>> };
 
-function finish({ annotations, ...draft }: Draft): Pod {
+function finish({ annotations, ...draft }: Draft, log: Logger): Pod {
   const mirrorOf = text(annotations['kubernetes.io/config.mirror']);
   // Only the API server lists the node as a mirror pod's owner. The kubelet lists no owner.
   const pod = mirrorOf === '' ? draft : { ...draft, uid: mirrorOf, owners: [] };
@@ -102,7 +110,23 @@ function finish({ annotations, ...draft }: Draft): Pod {
       `pod ${quoted(pod)} has a label key with a colon: ${JSON.stringify(ambiguous[0])}`,
     );
   }
-  return pod;
+  const withBareId = (status: PodContainer): PodContainer => {
+    const containerId = bareId(status.containerId);
+    if (containerId === '' && status.containerId !== '') {
+      log.warn('Ignoring a container whose containerID is not of the form RUNTIME://ID', {
+        pod: `${pod.namespace}/${pod.name}`,
+        container: status.name,
+        container_id: status.containerId,
+      });
+    }
+    return { ...status, containerId };
+  };
+  return {
+    ...pod,
+    containers: pod.containers.map(withBareId),
+    initContainers: pod.initContainers.map(withBareId),
+    ephemeralContainers: pod.ephemeralContainers.map(withBareId),
+  };
 }
 
 function quoted(pod: Pick<Pod, 'namespace' | 'name'>): string {
@@ -114,13 +138,13 @@ function container(status: Readonly<Record<string, unknown>>): PodContainer {
     name: text(status['name']),
     image: text(status['image']),
     imageId: text(status['imageID']),
-    containerId: bareId(text(status['containerID'])),
+    containerId: text(status['containerID']),
   };
 }
 
 function decodedContainer(status: k8s.io.api.core.v1.ContainerStatus): PodContainer {
   const { name, image, imageID: imageId, containerID } = status;
-  return { name, image, imageId, containerId: bareId(containerID) };
+  return { name, image, imageId, containerId: containerID };
 }
 
 /** Strips the scheme from `containerd://ID`. Returns '' if the ID is missing or malformed. */

@@ -166,7 +166,7 @@ class WatchSession {
 
   #decode(bytes: Uint8Array): Pod | undefined {
     try {
-      return decodePod(bytes);
+      return decodePod(bytes, this.#log);
     } catch (error) {
       // One malformed pod must not cost the other pods their identities.
       this.#log.warn('Skipping a malformed pod from the kubelet', { reason: messageOf(error) });

@@ -31,7 +31,7 @@ export class Tokens {
     const { metrics, signal, sources } = options;
     this.#options = options;
     this.#attempts = metrics.counter(
-      'sds_token_attempts',
+      'sds_token_attempts_total',
       'Attempts to get a token for an outside API: ok, no_jwt_svid, unreachable, http_error, bad_answer, or the OAuth error code',
       ['api', 'result'],
     );

@@ -169,7 +169,7 @@ test('without a token no request leaves, and the commands and metrics say why', 
   }
   const metrics = await (await fetch(`http://127.0.0.1:${lab.metricsPort}/metrics`)).text();
   assert.match(metrics, /sds_tokens{api="refused",state="missing".*} 1/);
-  assert.match(metrics, /sds_token_attempts\w*{api="refused",result="invalid_grant"/);
+  assert.match(metrics, /sds_token_attempts_total{api="refused",result="invalid_grant"/);
 });
 
 test('no Host header, proxy request, TRACE, redirect or DNS answer sends the token elsewhere', async () => {
