@@ -390,6 +390,7 @@ test('inject gives the sidecar no requests or limits when the pod has pod-level 
 });
 
 test('answerReview makes a permissive pod wait for policies when one is enforced on it or they are unreadable', async () => {
+  let plural = '';
   const waits = async (policies: () => Promise<object[]>) => {
     const { body } = await answerReview(
       Buffer.from(JSON.stringify({ request: { uid: 'u', namespace: 'shop', object: podOf() } })),
@@ -401,7 +402,7 @@ test('answerReview makes a permissive pod wait for policies when one is enforced
         getNamespace: async () => ({
           metadata: { ...namespace, labels: { 'sigil/mesh': 'permissive' } },
         }),
-        list: async (path) => (path.endsWith('/meshpolicies') ? ((await policies()) as never) : []),
+        list: async (path) => (path.endsWith(plural) ? ((await policies()) as never) : []),
       },
     );
     return atob((JSON.parse(body) as { response: { patch: string } }).response.patch).includes(
@@ -409,13 +410,24 @@ test('answerReview makes a permissive pod wait for policies when one is enforced
     );
   };
   const policy = (mode: string) => async () => [
-    { metadata: { name: 'all' }, spec: { podSelector: {}, mode } },
+    plural === '/meshpolicies'
+      ? { metadata: { name: 'all', namespace: 'shop' }, spec: { podSelector: {}, mode } }
+      : {
+          metadata: { name: 'all' },
+          spec: {
+            namespaceSelector: { matchLabels: { 'sigil/mesh': 'permissive' } },
+            podSelector: {},
+            mode,
+          },
+        },
   ];
   const failure = (status: number) => () => Promise.reject(new KubeApiError(status, 'refused'));
-  const results = await Promise.all(
-    [policy('Enforce'), policy('Audit'), failure(404), failure(403)].map(waits),
-  );
-  assert.deepEqual(results, [true, false, false, true]);
+  for (plural of ['/meshpolicies', '/clustermeshpolicies']) {
+    const results = await Promise.all(
+      [policy('Enforce'), policy('Audit'), failure(404), failure(403)].map(waits),
+    );
+    assert.deepEqual(results, [true, false, false, true]);
+  }
 });
 
 test('inject serves gRPC probes of 18 ports, as release 0.2 did, on ports that the rules do not redirect', () => {

@@ -4,7 +4,7 @@ import type { HttpResponse } from '../../common/http/http-server.ts';
 import { KubeApiError } from '../../common/kube/kube-client.ts';
 import type { KubeObject } from '../../common/kube/kube-object.ts';
 import type { Logger } from '../../common/log/logger.ts';
-import { isEnforcedOn, meshPoliciesPath } from '../policy/resource.ts';
+import { clusterPoliciesPath, isEnforcedOn, meshPoliciesPath } from '../policy/resource.ts';
 import { isSystemNamespace, type PodObject } from './pod-spec.ts';
 import { inject, type InjectionSettings } from './inject.ts';
 import type { OldNode } from './old-nodes.ts';
@@ -84,15 +84,20 @@ async function readContext(
   // Without these the sidecar gets its default resources, which the API server still validates.
   const listOrNone = (plural: string) =>
     list(`/api/v1/namespaces/${name}/${plural}`).catch(() => []);
-  const [{ metadata: namespace }, limitRanges, quotas, isSelectedByPolicy] = await Promise.all([
+  // 404 means that the CRD is not installed. After any other error a policy may exist, so the pod waits for it.
+  const listPolicies = (path: string) =>
+    list(path).catch((error: unknown) =>
+      error instanceof KubeApiError && error.status === 404 ? [] : undefined,
+    );
+  const [{ metadata: namespace }, limitRanges, quotas, ...policies] = await Promise.all([
     getNamespace(name),
     listOrNone('limitranges'),
     listOrNone('resourcequotas'),
-    list(meshPoliciesPath(name)).then(
-      (policies) => isEnforcedOn(policies, pod.metadata.labels ?? {}),
-      // 404 means that the CRD is not installed. After any other error a policy may exist, so the pod waits for it.
-      (error: unknown) => !(error instanceof KubeApiError && error.status === 404),
-    ),
+    listPolicies(meshPoliciesPath(name)),
+    listPolicies(clusterPoliciesPath),
   ]);
+  const isSelectedByPolicy = policies.some(
+    (found) => !found || isEnforcedOn(found, pod.metadata.labels ?? {}, namespace.labels),
+  );
   return { namespace, oldNodes, limitRanges, quotas, isSelectedByPolicy };
 }

@@ -3,7 +3,8 @@ import type { KubeObject } from '../../../common/kube/kube-object.ts';
 import { checkMesh } from '../check.ts';
 import type { ClusterMesh } from '../cluster-mesh.ts';
 import { findNodeProblems } from '../nodes/node-check.ts';
-import { namespaceFindings, refusedClients, type NamespaceFinding } from './namespace-findings.ts';
+import type { NamespaceFinding } from './finding.ts';
+import { namespaceFindings, refusedClients } from './namespace-findings.ts';
 
 interface ServiceReference {
   readonly namespace?: string;

@@ -5,15 +5,8 @@ import { overBudgetCause } from '../model/route-budget.ts';
 import { namespaceGaps } from '../observations/coverage.ts';
 import { observedWorkloads } from '../policy/observed-workloads.ts';
 import { findNamespaceExemption, unprotectedPorts } from './pod-mesh-status.ts';
+import type { NamespaceFinding } from './finding.ts';
 import { poolingFindings } from './pooling-findings.ts';
-
-/** `mesh.proto` explains the fields. */
-export interface NamespaceFinding {
-  readonly breaks: 'permissive' | 'strict' | 'note';
-  readonly subject: string;
-  readonly message: string;
-  readonly fix: string;
-}
 
 /** Returns what the label sigil/mesh would change in a namespace, using only the server's in-memory state. */
 export function namespaceFindings(mesh: ClusterMesh, namespace: string): NamespaceFinding[] {

@@ -2,7 +2,7 @@ import { poolAnnotation } from '../../../mesh/webhook/pod-spec.ts';
 import type { ClusterMesh } from '../cluster-mesh.ts';
 import type { Service } from '../model/facts.ts';
 import type { Backend } from '../model/routes.ts';
-import type { NamespaceFinding } from './namespace-findings.ts';
+import type { NamespaceFinding } from './finding.ts';
 
 /** A pod gets many short connections if it has had this many, and at least one a second since it was created. */
 const manyConnections = 1_000;

@@ -11,11 +11,18 @@ spec:
       ports: [8080]
 ---
 # MeshWorkload web
-# No call was seen, so this policy allows nobody.
+# No call was seen, so this policy allows no other workload.
 apiVersion: sigil.dev/v1alpha1
 kind: MeshPolicy
 metadata: { name: web, namespace: shop }
 spec:
   podSelector: { matchLabels: { app: web } }
   mode: Audit
-  # rules:
+---
+# All other pods, also future ones: nobody may call them until they have a policy.
+apiVersion: sigil.dev/v1alpha1
+kind: MeshPolicy
+metadata: { name: default-deny, namespace: shop }
+spec:
+  podSelector: {}
+  mode: Audit
