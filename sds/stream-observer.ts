@@ -55,7 +55,7 @@ export class StreamObserver {
         case 'other_version':
           this.log.warn('The client answered a response with another version, but gave no error', {
             version_info: note.held,
-            expected: note.sent,
+            expected_version_info: note.sent,
           });
           break;
         case 'nack':

@@ -40,7 +40,7 @@ test('parsePod gives an empty ID to a waiting container, and logs one with a mal
   const warned: unknown[] = [];
   const log = {
     ...silentLogger,
-    warn: (_: string, fields?: LogFields) => void warned.push(fields?.['container']),
+    warn: (_: string, fields?: LogFields) => void warned.push(fields?.container_name),
   };
   const pod = parsePod({ metadata: { uid: 'u' }, status: { containerStatuses: statuses } }, log);
   assert.deepEqual(warned, ['malformed']);

@@ -115,7 +115,7 @@ function finish({ annotations, ...draft }: Draft, log: Logger): Pod {
     if (containerId === '' && status.containerId !== '') {
       log.warn('Ignoring a container whose containerID is not of the form RUNTIME://ID', {
         pod: `${pod.namespace}/${pod.name}`,
-        container: status.name,
+        container_name: status.name,
         container_id: status.containerId,
       });
     }

@@ -66,7 +66,10 @@ export class TokenKeeper {
     if (token !== undefined && token.expiresAtMs <= clock.now())
       this.#set({ error: error || 'it expired before its renewal had an answer' });
     if (this.#dueMs <= clock.now()) {
-      if (this.listeners.size === 0) return onUnused();
+      if (this.listeners.size === 0) {
+        onUnused();
+        return;
+      }
       void this.#attempt();
     }
     const nextMs = Math.min(this.#dueMs, this.state?.token?.expiresAtMs ?? Infinity);

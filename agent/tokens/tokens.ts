@@ -91,7 +91,10 @@ export class Tokens {
       },
       want: (name) => {
         const view = caller.current();
-        if (view === undefined || this.#grantOf(name, view) === undefined) return caller.want(name);
+        if (view === undefined || this.#grantOf(name, view) === undefined) {
+          caller.want(name);
+          return;
+        }
         names.add(name);
         // The stream that asks is in the middle of a step.
         queueMicrotask(update);

@@ -4,7 +4,7 @@ import { createPublicKey, hash, randomUUID, verify, type JsonWebKey } from 'node
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createSecureServer } from 'node:http2';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import type { Duplex } from 'node:stream';
 import type { createWebPki } from './web-pki.ts';
@@ -20,7 +20,7 @@ export interface Received {
 
 async function listen({ certPath, keyPath }: Pki, handler: Handler) {
   const options = { cert: readFileSync(certPath), key: readFileSync(keyPath), allowHTTP1: true };
-  const server = createSecureServer(options, handler).on('secureConnection', (socket) =>
+  const server = createSecureServer(options, handler).on('secureConnection', (socket: Socket) =>
     socket.unref(),
   );
   await once(server.listen(0, '127.0.0.1').unref(), 'listening');
@@ -91,7 +91,7 @@ export async function startTokenEndpoint(pki: Pki, issuer: string, discovery: st
     const { keys } = (await (await fetch(`${discovery}/keys`)).json()) as { keys: JsonWebKey[] };
     const jwk = keys.find((one) => one['kid'] === claimsOf(`.${header}`)['kid']);
     const key = {
-      key: createPublicKey({ key: jwk!, format: 'jwk' }),
+      key: createPublicKey({ key: jwk ?? assert.fail('unknown key'), format: 'jwk' }),
       dsaEncoding: 'ieee-p1363',
     } as const;
     assert.ok(

@@ -104,7 +104,8 @@ test('the first mTLS call to each of four pods succeeds through a balancer that 
   const caller = await lab.addPod();
   const annotations = { 'sigil/connect-check': 'false' };
   await (await lab.inject(caller, 'web', 'strict', { annotations })).started();
-  for (const _ of pods) assert.equal(await connect(caller, balancer, 7100)(), caller.address);
+  for (let call = 0; call < pods.length; call++)
+    assert.equal(await connect(caller, balancer, 7100)(), caller.address);
   const logged = () => lab.seen.filter(({ pod }) => pod.startsWith('shop/behind'));
   await eventually('each pod logs a call', () =>
     when(new Set(logged().map(({ pod }) => pod)).size === 4),

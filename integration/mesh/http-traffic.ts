@@ -19,7 +19,7 @@ if (role === 'serve') {
   createServer({ keepAliveTimeout: 0 }, ({ url, headers, socket }, response) => {
     if (url === '/crash') return void (crashes++, socket.destroy());
     if (url === '/close') response.setHeader('connection', 'close');
-    const answers: Record<string, unknown> = {
+    const answers: Record<string, string | number | undefined> = {
       '/crashes': crashes,
       '/peer': `${socket.remoteAddress} ${String(headers['sigilcaller'])}`,
       '/port': socket.remotePort,
@@ -58,9 +58,11 @@ if (role === 'serve') {
   setInterval(() => console.log(JSON.stringify(counts)), 200);
   await Promise.all(
     Object.entries(calls).map(async ([kind, call]) => {
-      for (const own: Record<string, number> = (counts[kind] = {}); ; await sleep(10)) {
+      const own: Record<string, number> = (counts[kind] = {});
+      for (;;) {
         const answer = await call().catch((error: unknown) => `failed: ${String(error)}`);
         own[answer] = (own[answer] ?? 0) + 1;
+        await sleep(10);
       }
     }),
   );

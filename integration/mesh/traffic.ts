@@ -43,7 +43,9 @@ export function startTraffic(t: TestContext, from: LabPod, address: string) {
     /** Resolves when each kind of client has made this many more calls. */
     async continues(calls = 30) {
       const before = totals();
-      await until('the calls go on', () => totals().every((sum, at) => sum > before[at]! + calls));
+      await until('the calls go on', () =>
+        totals().every((sum, at) => sum > (before[at] ?? 0) + calls),
+      );
     },
     reaches: (kind: keyof Counts, ...names: string[]) =>
       until(`${kind} reaches ${names.join()}`, () => names.every((name) => name in counts[kind])),

@@ -269,7 +269,7 @@ mesh:
   # MeshWorkloads, each under a name of your choice, as text or as an object; see docs/mesh-workloads.md. Only adding the first one restarts
   # the server.
   workloads: {}
-  # Whether permissive pods adapt to sidecars of 0.2: support, ignore or auto. Any pod can pose as such a sidecar. auto ignores them in a new
+  # Whether permissive pods adapt to old sidecars: support, ignore or auto. Any pod can pose as such a sidecar. auto ignores them in a new
   # installation by Helm, and otherwise changes nothing; see docs/mesh-tenants.md.
   legacySidecars: auto
   proxy:

@@ -45,6 +45,8 @@ export function keyMounts({ metadata }: MeshWorkload, apis: Apis) {
 
 /** Returns the workload as the server gets it. The server knows no APIs, and would refuse the annotation. */
 export function withoutApis(workload: MeshWorkload): MeshWorkload {
-  const { [annotation]: _, ...annotations } = workload.metadata.annotations;
+  const annotations = Object.fromEntries(
+    Object.entries(workload.metadata.annotations).filter(([key]) => key !== annotation),
+  );
   return { ...workload, metadata: { ...workload.metadata, annotations } };
 }

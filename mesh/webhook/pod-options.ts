@@ -109,7 +109,7 @@ export const annotationsSchema = z.object({
     .union([ports, z.literal('none')], portsRule)
     .prefault('')
     .describe(
-      'More ports whose server speaks first, or `none`. It matters only beside sidecars of 0.2: docs/upgrading.md.',
+      'More ports whose server speaks first, or `none`. It matters only beside old sidecars: docs/upgrading.md.',
     ),
   'sigil/identity': z
     .string()

@@ -216,10 +216,11 @@ test('a static key rotates without a restart', async () => {
 test('tokens renew with no failed request, last through an outage until they expire, and return after it', async () => {
   const seen = new Set<unknown>();
   await received('brief');
-  for (let failure; seen.size < 3; assert.equal(failure, undefined)) {
+  while (seen.size < 3) {
     const response = await call('brief');
-    if (response.ok) seen.add(((await response.json()) as Received).headers['authorization']);
-    else failure = await response.text();
+    const body = await response.text();
+    assert.equal(response.status, 200, body);
+    seen.add((JSON.parse(body) as Received).headers['authorization']);
   }
   lab.brief.isDown = true;
   await lab.agent.process.printed(/answered 503/);
