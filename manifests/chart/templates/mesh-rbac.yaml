@@ -63,6 +63,7 @@ rules:
   - { apiGroups: [''], resources: [configmaps], resourceNames: [cilium-config], verbs: [get] }
   - { apiGroups: [''], resources: [configmaps], resourceNames: [cilium-config], verbs: [list] }
   - { apiGroups: [crd.projectcalico.org], resources: [felixconfigurations], resourceNames: [default], verbs: [get] }
+  - { apiGroups: [projectcalico.org], resources: [felixconfigurations], resourceNames: [default], verbs: [get] }
   - { apiGroups: [sigil.dev], resources: [clustermeshpolicies], verbs: [list, watch] }
   - { apiGroups: [sigil.dev], resources: [clustermeshpolicies/status], verbs: [patch] }
   - { apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], resourceNames: [clustermeshpolicies.sigil.dev], verbs: [get] }
