@@ -19,6 +19,7 @@ import type { Pod } from './model/facts.ts';
 import { MeshObjects } from './model/mesh-objects.ts';
 import { TableBuilder } from './model/table-builder.ts';
 import { readDataPlanes } from './nodes/data-plane.ts';
+import { createKernelLosses } from './nodes/kernel-losses.ts';
 import { replacePodsWithoutRules } from './nodes/pod-repair.ts';
 import { ObservationMirror } from './observations/observation-mirror.ts';
 import { recordHeartbeat, recordReport } from './observations/recorder.ts';
@@ -67,6 +68,7 @@ export class ClusterMesh {
   readonly version: string;
   readonly clock: Clock;
   readonly client: ClusterRegistrar['client'];
+  readonly kernelLosses: ReturnType<typeof createKernelLosses>;
   readonly retentionMs: number;
   readonly observations: ObservationMirror;
   readonly objects: MeshObjects;
@@ -93,6 +95,7 @@ export class ClusterMesh {
     this.version = options.version;
     this.clock = clock;
     this.client = registrar.client;
+    this.kernelLosses = createKernelLosses(this.client, clock);
     this.retentionMs = registrar.settings.observationRetentionMs;
     this.objects = new MeshObjects(settings.supportsLegacySidecars);
     this.connections = new ConnectionLog(this.objects);
@@ -278,11 +281,11 @@ export class ClusterMesh {
       const dataPlanes = await readDataPlanes(this.client, signal);
       this.socketBalancer = dataPlanes.find((one) => one.showClusterIps !== undefined)?.name;
     };
-    const evictedAtMs = new Map<string, number>();
+    const sparedAfterMs = new Map<string, number>();
     const repair = async () => {
       if (!registrar.isLeader) return;
       await this.refresh();
-      for await (const pod of replacePodsWithoutRules(this, evictedAtMs, signal)) {
+      for await (const pod of replacePodsWithoutRules(this, sparedAfterMs, signal)) {
         log.info('Evicted a pod that has no redirect rules', { pod: pod.key });
         const message = `evicted, because it was created while sigil-cni was not chained on node ${pod.node}, and did not start`;
         await events.post([[pod, { reason: 'Replaced', message }]], signal);

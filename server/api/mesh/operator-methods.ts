@@ -21,7 +21,7 @@ export function meshOperatorMethods(meshes: readonly ClusterMesh[]): readonly Se
     serveStream(meshService.ListPods, async (stream) => {
       for await (const { cluster, namespace } of stream.messages) {
         const mesh = await chooseMesh(meshes, cluster);
-        for (const pods of pagesOf(podMessages(mesh, namespace)))
+        for (const pods of pagesOf(await podMessages(mesh, namespace)))
           await stream.send({ pods, is_unknown_namespace: isUnknownNamespace(mesh, namespace) });
       }
     }),

@@ -108,6 +108,19 @@ test("mesh check fails for a node of the namespace's pods only if they could not
     assert.deepEqual(await nodeLines(), ['Either label: Node n1: lacks a chained CNI plugin']);
   }));
 
+test("mesh status says what the kernel of a pod's node loses, and reads the nodes again after minutes", (t) =>
+  withReportingShop(t, async ({ run, cluster, clock }) => {
+    const { install } = answersOf(t, cluster);
+    const status = async () => (await run('mesh status $SOCKET')).out;
+    const loss = /^shop\/web-1: InMesh: .*; on its node, the kernel has no nft_socket$/m;
+    install('n1', { ...chainedAt(0), lost: ['the kernel has no nft_socket'] });
+    assert.match(await status(), loss);
+    install('n1', forbidden);
+    assert.match(await status(), loss);
+    await clock.advance(300_000);
+    assert.doesNotMatch(await status(), /on its node/);
+  }));
+
 /** Returns a pod of a Deployment in which only the sidecar has run since `sinceMs`, without passing its startup probe. */
 function stuckPod(
   name: string,

@@ -7,7 +7,8 @@ import { isOutbound } from './connection-log.ts';
 import { plainAccess, unprotectedPorts, wantedMode } from './pod-mesh-status.ts';
 
 /** Returns a `MeshPod` message for each pod that is in the mesh or should be; the empty namespace stands for all. */
-export function podMessages(mesh: ClusterMesh, namespace: string) {
+export async function podMessages(mesh: ClusterMesh, namespace: string) {
+  const losses = await mesh.kernelLosses();
   const hiding = knownConnections(
     mesh,
     (one) => one.hides_client_address === true && !isOutbound(one.outcome),
@@ -29,7 +30,11 @@ export function podMessages(mesh: ClusterMesh, namespace: string) {
         pod.sidecar?.protocol === 1 || (lastHiddenMs.get(pod.key) ?? -1) >= pod.createdMs,
       policy_warning: findPolicyWarning(mesh, pod) ?? '',
       envoy_version: mesh.sidecars.find(pod)?.envoy_version ?? '',
-      ...meshStatus,
+      reason: meshStatus.reason,
+      message: [
+        meshStatus.message,
+        ...((pod.sidecar && losses.get(pod.node)) ?? []).map((loss) => `on its node, ${loss}`),
+      ].join('; '),
     }));
 }
 
