@@ -1,5 +1,5 @@
 // Plays the same scripts without the mesh and through it. Both ends must observe the same bytes,
-// addresses and termination. docs/mesh.md lists each difference that is allowed here.
+// addresses and termination. docs/mesh-limits.md lists each difference that is allowed here.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { markedKey, policyKey } from '../../mesh/destinations/table.ts';
@@ -71,7 +71,7 @@ async function assertSameAsWithoutMesh(
   ignored: readonly string[] = [],
 ) {
   const seen = await play(scripts.filter(isCompared), from, to);
-  // Envoy drops close_notify if the socket's buffer is full at that moment; docs/mesh.md lists this difference.
+  // Envoy drops close_notify if the socket's buffer is full at that moment; docs/mesh-limits.md lists this difference.
   // A single script with that symptom is played again alone, and must then agree.
   const [lost, ...more] = seen.filter(missesEndOfLargeStream);
   if (lost !== undefined && more.length === 0 && to !== pods.outside && from !== pods.plaintext) {

@@ -5,6 +5,7 @@ import { dirname } from 'node:path';
 import { after, afterEach, before, suite, test } from 'node:test';
 import { helmPath } from '../../scripts/chart/render.ts';
 import { readPage } from '../harness/page.ts';
+import { sigilFunctionWithoutDocker } from '../harness/programs.ts';
 import { eventually, when } from '../harness/poll.ts';
 import { prerequisite } from '../harness/prerequisite.ts';
 import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
@@ -30,9 +31,10 @@ suite(
   () => {
     let sigil: Deployment;
     const sh = (commands: string) =>
-      sigil.follow(`PATH='${dirname(helmPath())}':$PATH\n${commands}`);
-    const suggest = (at: string) =>
-      `kubectl -n sigil exec sigil-server-0 -- sigil-server mesh policy suggest -namespace ${at}`;
+      sigil.follow(
+        `PATH='${dirname(helmPath())}':$PATH\n${sigilFunctionWithoutDocker}\n${commands}`,
+      );
+    const suggest = (at: string) => `sigil policy suggest -n ${at}`;
     const waitForPolicies = (at: string) =>
       sh(`kubectl -n ${at} wait --for=condition=Enforced meshpolicies --all --timeout=200s`);
     const rolledOut = () => sh('kubectl -n queue rollout status statefulset/rabbit --timeout=400s');

@@ -4,8 +4,17 @@ import { execFileSync } from 'node:child_process';
 import { matchesGlob } from 'node:path';
 import { filesBySuite, root } from './suites.ts';
 
-const meshSuites = ['mesh', 'mesh:clients', 'mesh:cluster', 'compose', 'console', 'simulation'];
-const clusterSuites = ['kubernetes', 'mesh:cluster', 'console'];
+const meshSuites = [
+  'mesh',
+  'mesh:clients',
+  'mesh:cluster',
+  'compose',
+  'console',
+  'simulation',
+  'platforms',
+  'gateways',
+];
+const clusterSuites = ['kubernetes', 'mesh:cluster', 'console', 'platforms', 'gateways'];
 
 /** The first row that matches a path names its suites, apart from `check` and `unit`. A path without a row selects all. */
 const rows: readonly (readonly [glob: string, suites: readonly string[]])[] = [
