@@ -157,3 +157,26 @@ test("HAProxy's health checks take a meshed backend out on whose port nothing li
   for (let call = 0; call < 4; call++)
     assert.equal(await connect(proxy, '127.0.0.1', 80)('hello'), 'hello');
 });
+
+test("a neighbour cannot reach a pod's loopback address, where its outside APIs listen", async () => {
+  const orders = await addServer('orders', 'permissive');
+  const standIn = '10.211.3.1';
+  // The router acts as a neighbour on the pod's link that writes its own packets.
+  const forge = (address: string) =>
+    shell(`ip route replace ${standIn} via ${orders.address}; nft 'table ip forged; delete table ip forged; table ip forged {
+      chain there { type filter hook postrouting priority 200; ip daddr ${standIn} ip daddr set ${address}; }
+      chain back { type filter hook prerouting priority -400; ip saddr ${address} ip saddr set ${standIn}; }
+    }'`);
+  const call = (seconds: number) =>
+    text(
+      unmeshed.spawn(
+        'python3',
+        '-c',
+        `import socket; print(len(socket.create_connection(("${standIn}", 7100), ${seconds}).recv(99)) > 0)`,
+      ).stdout,
+    );
+  forge(orders.address);
+  assert.equal(await call(20), 'True\n');
+  forge('127.0.0.1');
+  assert.equal(await call(3), '');
+});
