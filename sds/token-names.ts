@@ -60,8 +60,9 @@ export function resolveToken(
   if (file !== undefined) return { kind: 'token', content: { file }, reason: `the key in ${file}` };
   const state = view.tokens?.get(grant.key);
   if (state === undefined) return { kind: 'coming', reason: 'no token has been fetched yet' };
-  const { token, error } = state;
-  if (token === undefined) return { kind: 'token', reason: `no token: ${error}` };
+  const { token, error, isStarting } = state;
+  if (token === undefined)
+    return { kind: isStarting ? 'coming' : 'token', reason: `no token: ${error}` };
   const until = `valid until ${new Date(token.expiresAtMs).toISOString()}`;
   return {
     kind: 'token',

@@ -123,7 +123,8 @@ function withoutSecrets(text: string): string {
 
 function parseJson(body: Buffer): unknown {
   try {
-    return JSON.parse(body.toString());
+    // Some endpoints send null for a field that they leave out.
+    return JSON.parse(body.toString(), (_, value: unknown) => value ?? undefined);
   } catch {
     // The parser's message would quote the body.
     return undefined;

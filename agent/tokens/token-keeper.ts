@@ -29,9 +29,11 @@ export class TokenKeeper {
   #dueMs = Infinity;
   #cancel = () => {};
   #hasEnded = false;
+  readonly #startedMs: number;
 
   constructor(options: KeeperOptions) {
     this.#options = options;
+    this.#startedMs = options.clock.now();
     void this.#attempt();
   }
 
@@ -53,7 +55,7 @@ export class TokenKeeper {
       const askedMs = error instanceof TokenRefusal ? error.retryAfterMs : 0;
       this.#dueMs =
         clock.now() + Math.max(this.#backoff.next(), Math.min(askedMs, maxRetryAfterMs));
-      this.#set({ ...this.state, error: messageOf(error) });
+      this.#set({ ...(this.state ?? { isStarting: true }), error: messageOf(error) });
     }
     this.#check();
   }
@@ -62,7 +64,8 @@ export class TokenKeeper {
     const { clock, onUnused } = this.#options;
     this.#cancel();
     if (this.#hasEnded) return;
-    const { token, error = '' } = this.state ?? {};
+    const { token, error = '', isStarting } = this.state ?? {};
+    if (isStarting && clock.now() >= this.#startedMs + startingMs) this.#set({ error });
     if (token !== undefined && token.expiresAtMs <= clock.now())
       this.#set({ error: error || 'it expired before its renewal had an answer' });
     if (this.#dueMs <= clock.now()) {
@@ -84,6 +87,8 @@ export class TokenKeeper {
   }
 }
 
+/** For this long after a restart, Envoys keep the tokens that they have. The agent does not know when those expire. */
+const startingMs = 60_000;
 const minWaitMs = 1_000;
 const maxRetryAfterMs = 3_600_000;
 /** Timers stand still while a machine sleeps, and tokens expire meanwhile. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { inspect } from 'node:util';
 import type { IdentityView } from '../../common/spiffe/identity-view.ts';
+import { tokenSourceSchema } from '../../common/spiffe/token-source.ts';
 import { noMetrics } from '../../common/telemetry/metrics.ts';
 import { resolveToken } from '../../sds/token-names.ts';
 import { RecordedLog } from '../../testkit/envoy/envoy-service.ts';
@@ -51,7 +52,14 @@ function fixture(t: TestContext) {
       const found = target();
       return 'content' in found && 'value' in found.content ? found.content.value.reveal() : '';
     };
-    return { caller, stop, token, reason: () => target().reason, view: () => view };
+    return {
+      caller,
+      stop,
+      token,
+      kind: () => target().kind,
+      reason: () => target().reason,
+      view: () => view,
+    };
   }
   return { clock, endpoint, connect };
 }
@@ -93,6 +101,19 @@ test('Tokens keeps a token while renewals fail, backs off, withdraws it when it 
   endpoint.fails = undefined;
   await clock.advance(70_000);
   assert.notEqual(envoy.token(), '');
+});
+
+test('Tokens lets an Envoy keep its token for a minute if the first attempts fail, as after a restart', async (t) => {
+  const { clock, connect, endpoint } = fixture(t);
+  endpoint.fails = () => Promise.reject(new TokenRefusal('http_error', 'answered 429', 600_000));
+  const envoy = await connect(web);
+  await clock.advance(59_000);
+  assert.deepEqual(
+    [envoy.kind(), envoy.reason()],
+    ['coming', 'no token: the token endpoint answered 429'],
+  );
+  await clock.advance(1_000);
+  assert.deepEqual([envoy.kind(), envoy.token()], ['token', '']);
 });
 
 test('Tokens withdraws a token that expires while its renewal hangs', async (t) => {
@@ -186,4 +207,24 @@ test("readAnswer reports an error's code and Retry-After, without a token that i
     retryAfterMs: 7_000,
   });
   assert.throws(() => answer(302, ''), { message: 'the token endpoint answered 302' });
+});
+
+test('readAnswer takes a field that is null for an absent one', () => {
+  const read = (status: number, json: object) =>
+    readAnswer(
+      { status, header: () => undefined, body: Buffer.from(JSON.stringify(json)) } as never,
+      0,
+    );
+  assert.equal(read(200, { access_token: 'a', expires_in: null }).expiresAtMs, 300_000);
+  assert.throws(() => read(400, { error: 'invalid_client', error_description: null }), {
+    result: 'invalid_client',
+  });
+});
+
+test('a token source refuses a client secret among its parameters', () => {
+  const { error } = tokenSourceSchema().safeParse({
+    ...billing,
+    parameters: { client_secret: 'a' },
+  });
+  assert.match(String(error?.issues[0]?.message), /must not hold client_secret/);
 });

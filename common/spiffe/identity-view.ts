@@ -53,4 +53,6 @@ export interface TokenState {
   };
   /** Why the last attempt failed; empty if it succeeded. */
   readonly error: string;
+  /** True while the first attempts fail. An Envoy may still have a valid token from before the agent's restart. */
+  readonly isStarting?: boolean;
 }

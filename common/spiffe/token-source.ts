@@ -37,6 +37,13 @@ export function checkTokenSource<Key extends string>(staticKey: Key) {
     for (const key of ['grant', 'parameters'] as const)
       if (source.url === undefined && Object.keys(source[key] ?? {}).length > 0)
         refuse(key, 'needs url');
+    // The configuration is not kept secret, and an endpoint's error may quote a parameter into the log.
+    for (const name of ['client_secret', 'password'])
+      if (source.parameters?.[name] !== undefined)
+        refuse(
+          'parameters',
+          `must not hold ${name}: they are not secret, and the JWT-SVID is the credential`,
+        );
   };
 }
 

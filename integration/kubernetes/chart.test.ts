@@ -233,7 +233,7 @@ suite('the chart', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
     const agent = loadAgentConfig(configOf('agent'));
     await prepareAgentPlugins(agent.plugins);
     assert.partialDeepStrictEqual(agent.sds.tokens, {
-      billing: { grant: 'jwt_bearer', parameters: { scope: 'read "all"', client_id: 'web' } },
+      billing: { grant: 'jwt_bearer', parameters: { scope: 'read "$all"', client_id: 'web' } },
       mail: { key_file: `${keyFolderOf('mail')}/key` },
     });
     const server = loadServerConfig(configOf('server'));

@@ -512,6 +512,12 @@ suite(
         },
         'Bearer second',
       );
+      const id = 'spiffe://example.org/ns/permissive/sa/client';
+      await sigil.server('mesh', 'block', '-spiffeID', id);
+      await converges('a block withdraws the key', askMail, /no token for the API/);
+      await sigil.server('mesh', 'unblock', '-spiffeID', id);
+      await converges('the key returns', askMail, 'Bearer second');
+
       const stranger = object(
         'Pod',
         'permissive/stranger',

@@ -107,14 +107,14 @@ export function controlPlane(options: ControlPlaneOptions, tokens = '') {
   };
 }
 
-const serverScript = `echo "$$CONFIGURATION" >/tmp/server.conf
+const serverScript = `printf '%s\\n' "$$CONFIGURATION" >/tmp/server.conf
 exec sigil-server run -config /tmp/server.conf
 `;
 
 /** The agent keeps no state, and joins with a new token at each start. */
 function agentScript(trustDomain: string): string {
   return `rm -rf /tmp/agent && mkdir -m 700 /tmp/agent && cd /tmp/agent
-echo "$$CONFIGURATION" >agent.conf
+printf '%s\\n' "$$CONFIGURATION" >agent.conf
 sigil-server bundle show >bundle.pem
 sigil-server token generate -spiffeID ${agentIdOf(trustDomain)} -output json >token.json
 jq -r .value token.json >token

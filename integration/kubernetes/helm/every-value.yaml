@@ -47,7 +47,7 @@ mesh:
       audience: https://login.example.com
       url: https://login.example.com/token?tenant=a&b
       grant: jwt_bearer
-      parameters: { scope: read "all", client_id: web }
+      parameters: { scope: read "$all", client_id: web }
       ca: "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"
     mail:
       {
