@@ -136,7 +136,7 @@ test('suggest and check warn of a declared port that no rule opens', (t) =>
     ]);
   }));
 
-test('every audited request of a caller counts in check, and its advice and the suggested rule allow it', (t) =>
+test('every audited request of a caller counts in check, and its advice allows it, and suggest prints a shortened one as a comment', (t) =>
   withReportingShop(t, async ({ report, run, after, apply }) => {
     await after(withHttpPort());
     const policy = (...more: object[]) =>
@@ -153,7 +153,12 @@ test('every audited request of a caller counts in check, and its advice and the 
     assert.match(out, /would be denied: 4/);
     const advice = [...out.matchAll(/add (\{.*)/g)].flatMap(([, rule = '']) => policiesOf(rule));
     assert.equal((await run(check, fileOf(policy(...advice)))).code, 0);
-    assert.equal((await run(check, { stdin: (await run(suggest)).out })).code, 0);
+    const suggested = (await run(suggest)).out;
+    assert.doesNotMatch(JSON.stringify(policiesOf(suggested)), /"pathPrefix":"\/[ab]/);
+    assert.match(JSON.stringify(policiesOf(suggested)), /"path":"\/orders"/);
+    assert.match(suggested, /# WARNING: .* more requests than were seen/);
+    const uncommented = suggested.replaceAll(/^( {4})# (?=[- ])/gm, '$1');
+    assert.equal((await run(check, { stdin: uncommented })).code, 0);
   }));
 
 test('the requests of one caller take a bounded number of rows, and those beyond fail the check', (t) =>
@@ -232,4 +237,53 @@ test("suggest -keepPublishedPorts admits Docker's networks and the host's addres
       ]);
       await apply(...policiesOf(out));
     }
+  }));
+
+test("suggest adds no rule to an enforcing policy whose selector is the owner's but also matches another workload", (t) =>
+  withReportingShop(t, async ({ run, after, apply, cluster }) => {
+    const { metadata } = deploymentPod('shop/admin-1');
+    const labels = { app: 'orders', role: 'admin', 'pod-template-hash': 'abc' };
+    await after(deploymentPod('shop/admin-1', { metadata: { ...metadata, labels } }));
+    const podSelector = { matchLabels: { app: 'orders' } };
+    cluster.put('/apis/apps/v1/namespaces/shop/deployments', {
+      metadata: { name: 'orders', uid: '' },
+      spec: { selector: podSelector },
+    });
+    await apply(meshPolicy('shop/mine', [web], { podSelector }));
+    const { out } = await run(suggest);
+    assert.deepEqual(specOf(out, 'mine')?.['rules'], [web]);
+    assert.match(out, /also matches shop\/Deployment\/admin[^]*would also open/);
+  }));
+
+test('suggest does not count the rules of an audited policy for a pod that another policy enforces', (t) =>
+  withReportingShop(t, async ({ run, report, apply }) => {
+    await report(webToOrders());
+    await apply(
+      meshPolicy('shop/orders', [web, members], { mode: 'Audit' }),
+      meshPolicy('shop/deny', [], { podSelector: {} }),
+    );
+    const { out } = await run(suggest);
+    assert.partialDeepStrictEqual(specOf(out, 'orders-2'), { mode: 'Enforce', rules: [members] });
+    assert.match(out, /denies them now\.\n.*\n +# .*web/);
+  }));
+
+test('suggest keeps a rule within the 128 ports of the CRD, and warns of more than 128 rules', (t) =>
+  withReportingShop(t, async ({ run, report, apply }) => {
+    const ports = Array.from({ length: 130 }, (_, at) => 30_000 + at);
+    await report(...ports.map((port) => webToOrders({ port })));
+    const { out } = await run(suggest);
+    assert.deepEqual(specOf(out, 'orders')?.['rules'], [
+      { ...web, ports: ports.slice(0, 128) },
+      { ...web, ports: ports.slice(128) },
+      members,
+    ]);
+    assert.doesNotMatch(out, /128 rules/);
+    await apply(
+      meshPolicy(
+        'shop/orders',
+        ports.slice(0, 127).map(() => web),
+        { mode: 'Audit' },
+      ),
+    );
+    assert.match((await run(suggest)).out, /# WARNING: .* more than 128 rules/);
   }));

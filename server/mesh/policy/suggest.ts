@@ -55,15 +55,20 @@ export async function suggestPolicies(
       selectPolicies(policies, labels).some(({ isEnforcing }) => isEnforcing),
     );
     // Rules in mode Audit have no effect beside an enforcing policy, so they go into one that enforces.
-    let [, draft] =
+    const [target, repeated] =
       [...existing].find(
         ([policy, { podSelector }]) =>
           policy.isEnforcing === isEnforced &&
           (isOnlyFor(policy, workload, workloads) ||
             isDeepStrictEqual(podSelector, selection?.podSelector)),
       ) ?? [];
-    if (draft !== undefined) draft.rules.push(...found.rules.map(markAsAdded));
-    else if (selection === undefined) {
+    let draft = repeated;
+    if (target !== undefined && draft !== undefined) {
+      const others = isOnlyFor(target, workload, workloads) ? [] : (selection?.alsoSelected ?? []);
+      const added = others.length > 0 && isEnforced ? found.rules.map(withhold) : found.rules;
+      draft.rules.push(...added.map(markAsAdded));
+      draft.notes.push(...others.map(overlapWarning));
+    } else if (selection === undefined) {
       warnings.push(
         `no policy for ${kind} ${name}: its pods share no label to select them by, so the last policy denies their callers`,
       );
@@ -86,10 +91,7 @@ export async function suggestPolicies(
           ...(workload.calls.length === 0
             ? ['No call was seen, so this policy allows no other workload.']
             : []),
-          ...alsoSelected.map(
-            (other) =>
-              `WARNING: the selector also matches ${other}; give their pods distinct labels.`,
-          ),
+          ...alsoSelected.map(overlapWarning),
           ...(isGuess
             ? [
                 `WARNING: the ${kind} could not be read; check that the selector also matches its next release.`,
@@ -110,7 +112,16 @@ export async function suggestPolicies(
     selectsAll(policy) ? 'all' : 'some',
   );
   const needsDefault = workloads.length > 0 && !policies.some(selectsAll);
+  // A file that the output replaces may have held these.
+  const notes = mesh.policies
+    .of(namespace)
+    .filter(({ isClusterWide }) => isClusterWide)
+    .map(
+      ({ name }) =>
+        `ClusterMeshPolicy ${name} also applies, and is not repeated here. Keep it in a file of its own.`,
+    );
   return [
+    ...notes.map((note) => `${commentOf(note)}\n`),
     ...warnings.map((warning) => `${commentOf(`WARNING: ${warning}.`)}\n`),
     ...[
       ...created,
@@ -148,6 +159,15 @@ function draftOf(
   };
 }
 
+function overlapWarning(other: string): string {
+  return `WARNING: the selector also matches ${other}; give their pods distinct labels.`;
+}
+
+function withhold(draft: RuleDraft): RuleDraft {
+  const warning = 'WARNING: this rule would also open the other workloads of this policy.';
+  return { ...draft, note: `${warning} ${draft.note ?? ''}`.trim(), isWithheld: true };
+}
+
 function markAsAdded(draft: RuleDraft): RuleDraft {
   return draft.isWithheld ? draft : { ...draft, note: `ADDED: ${draft.note ?? 'Observed calls.'}` };
 }
@@ -183,6 +203,9 @@ function warningsFor(
   const foreign =
     mode === 'Audit' ? foreignDomainsOf(mesh.trustDomain, workload.calls.map(callerOf)) : [];
   return [
+    active.length > maxRules
+      ? `the API server refuses a policy with more than ${maxRules} rules; join ports into ranges, or move rules into a second policy`
+      : [],
     ...foreign.map(
       (domain) => `only an enforcing policy admits the callers of ${domain}, so enforce this one`,
     ),
@@ -219,3 +242,6 @@ function claim(names: Set<string>, wanted: string): string {
   names.add(name);
   return name;
 }
+
+/** As in the CRD. */
+const maxRules = 128;

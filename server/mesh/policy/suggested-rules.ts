@@ -1,5 +1,6 @@
 /** Finds the rules that a workload lacks: for its own members, for the calls that it accepted, and for its published ports. */
 import {
+  anySegment,
   plaintextCaller,
   ruleAllows,
   selectPolicies,
@@ -15,7 +16,7 @@ import type { Connection } from '../report/connection-log.ts';
 import type { ObservedWorkload } from './observed-workloads.ts';
 import type { Policy } from './policy-set.ts';
 import { flowText, requestRuleOf, type RuleDraft } from './policy-text.ts';
-import { accessOf, callerOf } from './verdict.ts';
+import { accessOf, callerOf, decidingPolicies } from './verdict.ts';
 import { kindOf } from './workload-selector.ts';
 
 type Mesh = Pick<ClusterMesh, 'objects' | 'callers'>;
@@ -35,13 +36,11 @@ export function suggestRules(
 ): { rules: RuleDraft[]; warnings: string[] } {
   const { namespace, policies } = context;
   const { pods, labels, httpPorts } = workload;
-  /** Returns true if every pod of the workload has a rule among these policies that passes the test. */
-  const hasRule = (among: readonly Policy[], test: (rule: ResolvedRule) => boolean) =>
-    labels.every((one) => selectPolicies(among, one).some(({ rules }) => rules.some(test)));
+  /** Returns true if every pod of the workload has a rule that passes the test, in a policy that decides for it. */
+  const hasRule = (test: (rule: ResolvedRule) => boolean) =>
+    labels.every((one) => decidingPolicies(policies, one).some(({ rules }) => rules.some(test)));
   const allows = (access: Access) =>
-    hasRule(policies, (rule) =>
-      ruleAllows(rule, { ...access, isHttpPort: httpPorts.includes(access.port) }),
-    );
+    hasRule((rule) => ruleAllows(rule, { ...access, isHttpPort: httpPorts.includes(access.port) }));
 
   const isGroup =
     pods.length > 1 ||
@@ -55,10 +54,7 @@ export function suggestRules(
   const lacksMembers = members.some(
     (id) =>
       !mesh.callers.blocked.has(id) &&
-      !hasRule(
-        policies,
-        (rule) => !rule.http && rule.ports.length === 0 && rule.callers.includes(id),
-      ),
+      !hasRule((rule) => !rule.http && rule.ports.length === 0 && rule.callers.includes(id)),
   );
   const host = context.keepsPublishedPorts ? findHostRule(workload) : undefined;
   const lacksHost = host?.ports.some(
@@ -96,7 +92,9 @@ export function suggestRules(
 
   return {
     rules: [
-      ...observed.map((one) => (isEnforced ? { ...one, note, isWithheld: true } : one)),
+      ...observed.map((one) =>
+        isEnforced ? { ...one, note: `${note} ${one.note ?? ''}`.trim(), isWithheld: true } : one,
+      ),
       ...(lacksMembers
         ? [{ rule: { from: [{ serviceAccount: account }] }, note: 'Its own pods, on all ports.' }]
         : []),
@@ -146,7 +144,9 @@ function connectionRules(
     chunks(
       group.flatMap(({ from }) => from),
       maxCallersPerRule,
-    ).map((from) => ({ rule: { from, ports: group[0]?.ports } })),
+    ).flatMap((from) =>
+      chunks(group[0]?.ports ?? [], maxPortsPerRule).map((ports) => ({ rule: { from, ports } })),
+    ),
   );
 }
 
@@ -157,15 +157,26 @@ function requestRules(
   const groups = Map.groupBy(calls, (call) => `${flowText(callerFor(call))} ${call.port}`);
   return [...groups]
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, group]) => {
+    .flatMap(([, group]) => {
       const items = [...new Set(group.map(({ detail }) => detail))].sort().map(requestRuleOf);
       const rule = { from: group.slice(0, 1).map(callerFor), ports: portsOf(group) };
-      if (items.every((item) => item !== undefined && ('path' in item || 'pathPrefix' in item)))
-        return { rule: { ...rule, http: items } };
-      const note =
-        'WARNING: not every path of this caller is known. This rule would allow all its requests.';
-      return { rule, note, isWithheld: true };
+      const { exact = [], wider = [] } = Object.groupBy(items, (item) =>
+        isExact(item) ? 'exact' : 'wider',
+      );
+      const active = exact.length === 0 ? [] : [{ rule: { ...rule, http: exact } }];
+      if (wider.length === 0) return active;
+      const hasPaths = wider.every((item) => item && ('path' in item || 'pathPrefix' in item));
+      const note = `WARNING: not every path of this caller is known. This rule would allow ${hasPaths ? 'more requests than were seen' : 'all its requests'}.`;
+      return [
+        ...active,
+        { rule: hasPaths ? { ...rule, http: wider } : rule, note, isWithheld: true },
+      ];
     });
+}
+
+/** Returns true if an item of `http` allows only the request that it was made from. */
+function isExact(item: { readonly path?: string } | undefined): boolean {
+  return item?.path?.includes(anySegment) === false;
 }
 
 function plaintextRules(calls: readonly Connection[]): RuleDraft[] {
@@ -173,8 +184,11 @@ function plaintextRules(calls: readonly Connection[]): RuleDraft[] {
   const names = new Set(calls.map(({ from }) => from.workload || 'unknown clients'));
   const more = names.size > maxNames ? ` and ${names.size - maxNames} more` : '';
   const note = `WARNING: plaintext calls came from ${[...names].sort().slice(0, maxNames).join(', ')}${more}. This rule would admit every plaintext client, unless you add cidrs.`;
-  const rule = { from: [{ plaintext: true }], ports: portsOf(calls) };
-  return [{ rule, note, isWithheld: true }];
+  return chunks(portsOf(calls), maxPortsPerRule).map((ports) => ({
+    rule: { from: [{ plaintext: true }], ports },
+    note,
+    isWithheld: true,
+  }));
 }
 
 /** A published port of a Compose service is permissive. The host's calls arrive from a gateway, whose network may differ at each start. */
@@ -219,4 +233,5 @@ const hostNote =
 const maxNames = 100;
 /** As in the CRD. */
 const maxCallersPerRule = 256;
+const maxPortsPerRule = 128;
 const maxCidrs = 64;

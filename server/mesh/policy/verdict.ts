@@ -42,6 +42,13 @@ interface Call extends Access {
   readonly labels: Labels;
 }
 
+/** Returns the enforcing policies that select a pod; or, if there are none, those in mode Audit. */
+export function decidingPolicies(policies: readonly Policy[], labels: Labels): Policy[] {
+  const selecting = selectPolicies(policies, labels);
+  const enforcing = selecting.filter(({ isEnforcing }) => isEnforcing);
+  return enforcing.length > 0 ? enforcing : selecting;
+}
+
 /** Evaluates a call against the policies of the called namespace. Returns undefined if none selects the pod, and the caller is neither foreign nor blocked. */
 export function judgeCall(
   { callers, trustDomain }: Pick<JudgedMesh, 'callers' | 'trustDomain'>,
@@ -51,15 +58,14 @@ export function judgeCall(
   const { caller, namespace, labels, port, request } = call;
   if (callers.blocked.has(caller))
     return { outcome: 'denied', message: `${caller} is blocked; "mesh unblock" lifts that` };
-  const selecting = selectPolicies(policies, labels);
-  const enforcing = selecting.filter(({ isEnforcing }) => isEnforcing);
+  const deciding = decidingPolicies(policies, labels);
+  const enforcing = deciding.filter(({ isEnforcing }) => isEnforcing);
   if (enforcing.length === 0 && foreignDomainsOf(trustDomain, [caller]).length > 0)
     return {
       outcome: 'denied',
       message:
         'only an enforcing policy can allow a caller of another trust domain, and none selects the pod',
     };
-  const deciding = enforcing.length > 0 ? enforcing : selecting;
   if (deciding.length === 0) return undefined;
   for (const policy of deciding) {
     const index = policy.rules.findIndex((rule) => ruleAllows(rule, call));
