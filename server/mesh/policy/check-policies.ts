@@ -58,6 +58,7 @@ export function checkPolicies(
       !policy.isEnforcing && before.some((one) => isSame(one, policy) && one.isEnforcing);
     return [
       ...(isLowered ? ['it enforces now, and applying it in mode Audit would end that'] : []),
+      ...policy.errors,
       ...findBlindSpots(policy),
       ...policy.unresolved.map(
         (caller) => `${caller} has no registered identity and allows nobody`,

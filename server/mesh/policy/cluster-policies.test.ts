@@ -99,10 +99,9 @@ test('check, explain and suggest know a ClusterMeshPolicy', (t) =>
     await after();
     const { out } = await run('mesh explain $SOCKET -from shop/web -to shop/orders');
     assert.match(out, /allowed: port 8080: by rules\[0\] of policy ClusterMeshPolicy\/all/);
-    assert.doesNotMatch(
-      (await run('mesh policy suggest $SOCKET -namespace shop')).out,
-      /serviceAccount: web|default-deny/,
-    );
+    const suggested = (await run('mesh policy suggest $SOCKET -namespace shop')).out;
+    assert.doesNotMatch(suggested, /serviceAccount: web|default-deny/);
+    assert.match(suggested, /# ClusterMeshPolicy all also [^]*# ClusterMeshPolicy deny also /);
     const moved = await check(
       clusterPolicy('all', fromWeb, { namespaceSelector: { matchLabels: { a: 'b' } } }),
     );
@@ -110,4 +109,35 @@ test('check, explain and suggest know a ClusterMeshPolicy', (t) =>
       moved.out,
       /ClusterMeshPolicy\/all: podSelector matches no pod[^]*would be denied: 1/,
     );
+  }));
+
+test('a ClusterMeshPolicy warns, and then loses its largest rule, as its namespaces grow, and regains it', (t) =>
+  withReportingShop(t, async ({ cluster, after, remove, clock, mesh, run }) => {
+    const from = Array.from({ length: 200 }, (_, at) => ({
+      spiffeID: `spiffe://other.test/${'x'.repeat(2_000)}${at}`,
+    }));
+    const policy = clusterPolicy('wide', [{ from }, ...fromWeb]);
+    cluster.put(clusterPoliciesPath, policy);
+    const names = Array.from({ length: 24 }, (_, at) => `n${at}`);
+    const callerCounts = () =>
+      mesh.builder.table
+        .get(policyKey('shop'))
+        ?.enforced?.policies[0]?.rules.map(({ callers }) => callers.length);
+    const status = async () => {
+      await clock.advance(5_000);
+      return JSON.stringify(cluster.find(clusterPoliciesPath, 'wide')?.status);
+    };
+    await after(...names.slice(0, 12).map((name) => meshNamespace(name)));
+    assert.match(await status(), /takes more than half of/);
+    assert.deepEqual(callerCounts(), [200, 1]);
+
+    await after(...names.slice(12).map((name) => meshNamespace(name)));
+    assert.match(await status(), /spec.rules\[0\]: [^"]* 8 MiB [^"]*the rule allows nobody/);
+    assert.deepEqual(callerCounts(), [0, 1]);
+    const checked = await run('mesh policy check $SOCKET -f -', { stdin: JSON.stringify(policy) });
+    assert.match(checked.out, /8 MiB/);
+
+    for (const name of names) remove('Namespace', name);
+    await after();
+    assert.deepEqual(callerCounts(), [200, 1]);
   }));

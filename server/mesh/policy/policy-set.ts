@@ -8,7 +8,13 @@ import { hasRequestRules, type ResolvedPolicy } from '../../../mesh/policy/decis
 import { readPolicy, type MeshPolicy, type PolicyCaller } from '../../../mesh/policy/resource.ts';
 import { Groups } from '../../cluster/groups.ts';
 import { referenceOf, type CallerIndex } from './caller-index.ts';
-import { bytesOf, findAuditGap, withinSizeLimit } from './size-limit.ts';
+import {
+  bytesOf,
+  findAuditGap,
+  fitsCluster,
+  withinClusterLimit,
+  withinSizeLimit,
+} from './size-limit.ts';
 
 /** A policy of either mode, with its callers resolved. */
 export interface Policy extends ResolvedPolicy, Pick<MeshPolicy, 'isEnforcing' | 'errors'> {
@@ -24,6 +30,8 @@ interface StoredPolicy {
   readonly parsed: MeshPolicy;
   /** By namespace. A missing one must be resolved again. */
   readonly resolved: Map<string, Policy>;
+  /** How many namespaces a ClusterMeshPolicy selects; 0 for a MeshPolicy. */
+  copies: number;
 }
 
 /** Resolves a policy for the pods of a namespace. Without one, a ClusterMeshPolicy lacks the accounts of the called namespace. */
@@ -83,6 +91,7 @@ export class PolicySet {
   /** Caches the result of `of`, by namespace. */
   readonly #lists = new Map<string, readonly Policy[]>();
   readonly #staleRows = new Set<string>();
+  #areCopiesStale = false;
 
   constructor(callers: CallerIndex) {
     this.#callers = callers;
@@ -108,13 +117,20 @@ export class PolicySet {
     this.#byKey.delete(key);
     if (before !== undefined) this.#index('delete', before);
     if (object === undefined) return;
-    const stored = { object, parsed: readPolicy(object), resolved: new Map<string, Policy>() };
+    const stored = {
+      object,
+      parsed: readPolicy(object),
+      resolved: new Map<string, Policy>(),
+      copies: 0,
+    };
+    this.#areCopiesStale = true;
     this.#byKey.set(key, stored);
     this.#index('add', stored);
   }
 
   /** Call it when a namespace was created, relabelled or deleted. */
   namespaceChanged(namespace: string): void {
+    this.#areCopiesStale = true;
     for (const { resolved } of this.#byNamespace.of('')) {
       resolved.delete(namespace);
       this.#touch(namespace);
@@ -133,6 +149,7 @@ export class PolicySet {
 
   /** Returns the policies that apply in a namespace: the cluster's, then its own, each sorted by name. */
   of(namespace: string): readonly Policy[] {
+    this.#countCopies();
     const list =
       this.#lists.get(namespace) ??
       withinSizeLimit(this.#storedFor(namespace).map((stored) => this.#resolve(stored, namespace)));
@@ -162,6 +179,7 @@ export class PolicySet {
 
   /** Returns the table rows that may have changed since the last call. */
   refresh(): Row[] {
+    this.#countCopies();
     const rows = [...this.#staleRows].map((namespace) => {
       const { enforcing = [], audit = [] } = Object.groupBy(
         this.of(namespace),
@@ -188,6 +206,21 @@ export class PolicySet {
     return rows;
   }
 
+  /** Counts once for a series of changes, because a list of the namespaces reports each of them. */
+  #countCopies(): void {
+    if (!this.#areCopiesStale) return;
+    this.#areCopiesStale = false;
+    for (const stored of this.#byNamespace.of('')) {
+      const { parsed, resolved, copies: before } = stored;
+      stored.copies = this.#callers.namespacesMatching(parsed.namespaceSelector ?? []).length;
+      if (stored.copies === before) continue;
+      this.staleStatuses.add('');
+      const isAtLimit = (one: Policy) =>
+        one.errors.length > parsed.errors.length || !fitsCluster(one, stored.copies);
+      if (resolved.values().some(isAtLimit)) this.#invalidate(stored);
+    }
+  }
+
   #storedFor(namespace: string): StoredPolicy[] {
     const clusterWide = [...this.#byNamespace.of('')].filter(({ parsed }) =>
       this.#callers.isSelected(namespace, parsed.namespaceSelector ?? []),
@@ -195,11 +228,12 @@ export class PolicySet {
     return [...clusterWide, ...this.#byNamespace.of(namespace)];
   }
 
-  #resolve({ parsed, resolved }: StoredPolicy, namespace: string): Policy {
+  #resolve({ parsed, resolved, copies }: StoredPolicy, namespace: string): Policy {
     // Most ClusterMeshPolicies resolve alike everywhere, and then all namespaces share one copy.
     const varies = parsed.rules.some(({ from }) => from.some(isOfCalledNamespace));
     const key = varies ? namespace : parsed.namespace;
-    const policy = resolved.get(key) ?? resolvePolicy(parsed, this.#callers, key);
+    const policy =
+      resolved.get(key) ?? withinClusterLimit(resolvePolicy(parsed, this.#callers, key), copies);
     resolved.set(key, policy);
     return policy;
   }

@@ -7,6 +7,7 @@ import type { MeshObjects } from '../model/mesh-objects.ts';
 import { findMistakes } from './policy-mistakes.ts';
 import type { Policy, PolicySet } from './policy-set.ts';
 import { staleTableMessage, type SidecarStates } from './sidecar-states.ts';
+import { findClusterLimitWarning } from './size-limit.ts';
 
 export interface StatusMesh extends Federation {
   readonly sidecars: SidecarStates;
@@ -56,7 +57,10 @@ export function statusIn(mesh: StatusMesh, namespace: string, policy: Policy): P
     policies.of(name).filter((one) => one.isClusterWide && one.name === policy.name),
   );
   const errors = new Set([policy, ...copies].flatMap((one) => one.errors));
-  return policyStatus(mesh, { ...policy, errors: [...errors] }, pods);
+  const status = policyStatus(mesh, { ...policy, errors: [...errors] }, pods);
+  const warning = findClusterLimitWarning(policy, selected.length);
+  if (warning === undefined) return status;
+  return { ...status, warnings: [warning, ...status.warnings].slice(0, maxListed) };
 }
 
 /** Computes a policy's status: the pods that it selects, those whose sidecars have accepted it, and warnings where it is not fully effective. */
