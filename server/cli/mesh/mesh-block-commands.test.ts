@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { blockedKey } from '../../../mesh/destinations/table.ts';
 import { digestOfBlocks } from '../../../mesh/policy/digest.ts';
 import { deploymentPod, withReportingShop } from '../../../testkit/mesh/mesh-reports.ts';
+import { meshPolicy } from '../../../testkit/mesh/mesh-world.ts';
 import { idOf } from '../../../testkit/mesh/mesh.ts';
 
 const web = idOf('web');
@@ -68,4 +69,20 @@ test('mesh block refuses what is not the SPIFFE ID of a workload', (t) =>
       ['spiffe://example.test/spire/agent/a', /use "agent ban"/],
     ] as const)
       assert.match((await run(`mesh block $SOCKET -spiffeID ${id}`)).err, error);
+  }));
+
+test('mesh block lists only the plaintext ports that the enforcing policies leave open', (t) =>
+  withReportingShop(t, async ({ run, apply, after }) => {
+    const annotations = { 'sigil/permissive-ports': '443,95', 'sigil/exclude-inbound-ports': '25' };
+    await after(deploymentPod('shop/hook-1', { mode: 'strict', annotations }));
+    const rule = { from: [{ plaintext: true, cidrs: ['10.0.0.0/8'] }], ports: ['90-99'] };
+    const podSelector = { matchExpressions: [{ key: 'app', operator: 'NotIn', values: ['web'] }] };
+    await apply(
+      meshPolicy('shop/deny', [], { podSelector: {} }),
+      meshPolicy('shop/some', [rule], { podSelector }),
+    );
+    assert.match(
+      (await run(block)).out,
+      /accepted by:\n {2}shop\/hook-1: ports 25,95\n {2}shop\/orders-1: ports 90-99\nThe server/,
+    );
   }));
