@@ -20,7 +20,7 @@ import { MeshObjects } from './model/mesh-objects.ts';
 import { TableBuilder } from './model/table-builder.ts';
 import { readDataPlanes } from './nodes/data-plane.ts';
 import { createKernelLosses } from './nodes/kernel-losses.ts';
-import { replacePodsWithoutRules } from './nodes/pod-repair.ts';
+import { replacePodsWithoutRules, type EvictionGuard } from './nodes/pod-repair.ts';
 import { ObservationMirror } from './observations/observation-mirror.ts';
 import { recordHeartbeat, recordReport } from './observations/recorder.ts';
 import { CallerIndex } from './policy/caller-index.ts';
@@ -178,7 +178,10 @@ export class ClusterMesh {
     );
   }
 
-  /** Replaces the blocked SPIFFE IDs. They reach the agents at once, also while the cluster cannot be read. */
+  /**
+   * Replaces the blocked SPIFFE IDs. They reach the connected agents at once, also while the cluster cannot be read. An agent
+   * that reconnects during that time gets no table, and so no new block, until the cluster can be read.
+   */
   setBlocked(ids: ReadonlySet<string>): void {
     const { table } = this.builder;
     this.callers.blocked = ids;
@@ -281,11 +284,11 @@ export class ClusterMesh {
       const dataPlanes = await readDataPlanes(this.client, signal);
       this.socketBalancer = dataPlanes.find((one) => one.showClusterIps !== undefined)?.name;
     };
-    const sparedAfterMs = new Map<string, number>();
+    const guards = new Map<string, EvictionGuard>();
     const repair = async () => {
       if (!registrar.isLeader) return;
       await this.refresh();
-      for await (const pod of replacePodsWithoutRules(this, sparedAfterMs, signal)) {
+      for await (const pod of replacePodsWithoutRules(this, guards, signal)) {
         log.info('Evicted a pod that has no redirect rules', { pod: pod.key });
         const message = `evicted, because it was created while sigil-cni was not chained on node ${pod.node}, and did not start`;
         await events.post([[pod, { reason: 'Replaced', message }]], signal);

@@ -65,6 +65,8 @@ interface BlockedStart {
   readonly acceptedMs: number;
   readonly sidecarRunsSinceMs: number;
   readonly resourceVersion: string | undefined;
+  /** The UID of its controller, which differs for a workload that was deleted and created again. */
+  readonly ownerUid: string | undefined;
 }
 
 export interface Service {
@@ -194,10 +196,12 @@ function findBlockedStart({ metadata, status = {} }: KubeObject): BlockedStart |
     ({ state }) => state?.running !== undefined,
   );
   if (only?.name !== sidecar.container || another !== undefined) return undefined;
+  const owner = metadata.ownerReferences?.find(({ controller }) => controller);
   return {
     acceptedMs: Date.parse(startTime),
     sidecarRunsSinceMs: Date.parse(only.state?.running?.startedAt ?? ''),
     resourceVersion: metadata.resourceVersion,
+    ownerUid: (owner as { uid?: string } | undefined)?.uid,
   };
 }
 

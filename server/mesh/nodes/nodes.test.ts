@@ -241,6 +241,33 @@ test('the server evicts a pod of the same workload again once that workload has 
     assert.deepEqual(new Set(names), new Set(['web-first', 'web-later']));
   }));
 
+test('the server evicts a pod of a workload that was deleted and created again, but not its successor', (t) =>
+  withReportingShop(t, async ({ after, cluster, clock }) => {
+    const { install } = answersOf(t, cluster);
+    for (const [name, uid] of Object.entries({ first: 'a', again: 'b', successor: 'b' })) {
+      const ownerReferences = [{ kind: 'StatefulSet', name: 'db', controller: true, uid }];
+      await after(stuckPod(name, clock.now(), { metadata: { ownerReferences } }));
+      install('n1', chainedAt(clock.now() + 2_000));
+      await clock.advance(200_000);
+    }
+    const names = evictionsOf(cluster).map(({ metadata }) => metadata.name);
+    assert.deepEqual(new Set(names), new Set(['web-first', 'web-again']));
+  }));
+
+test('the server spares no newer pod after an eviction that a budget refused', (t) =>
+  withReportingShop(t, async ({ after, cluster, clock }) => {
+    const { install } = answersOf(t, cluster);
+    cluster.intercept = ({ pathname }) => {
+      if (pathname.endsWith('guarded/eviction')) throw new KubeApiError(429, 'disruption budget');
+    };
+    for (const name of ['guarded', 'newer']) {
+      await after(stuckPod(name, clock.now()));
+      install('n1', chainedAt(clock.now() + 2_000));
+      await clock.advance(200_000);
+    }
+    assert.equal(evictionsOf(cluster)[0]?.metadata.name, 'web-newer');
+  }));
+
 test('readDataPlanes finds Cilium in any namespace that runs its agents, and in kube-system with the role of 0.2', async (t) => {
   const cluster = new FakeCluster();
   const { answers } = answersOf(t, cluster);

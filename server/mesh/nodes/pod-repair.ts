@@ -9,22 +9,36 @@ interface Mesh extends ObservedMesh {
   readonly clock: Clock;
 }
 
+/** Spares the successors of the evicted pods of one controller. */
+export interface EvictionGuard {
+  readonly workload: string;
+  /** The creation time of the newest pod that may be evicted, by the API server's clock. */
+  readonly afterMs: number;
+  /** When the workload last had a pod, by this server's monotonic clock. */
+  seenMs: number;
+}
+
 /**
  * Evicts the pods that are stuck because their network was set up while the CNI plugin was not chained, and yields each.
  * A runtime calls its plugins only once for a pod, so only a new pod gets the rules. Rejects if the server may not evict.
  *
  * A pod is evicted only if it is older than the chain on its node, so its successor normally is not. In case the chain is renewed
- * again and again, the newer pods of a workload are also spared, on every node, until the workload has recovered. So evictions cannot
- * loop. `sparedAfterMs` keeps, by workload, the creation time of the newest pod that may be evicted; only the API server's clock counts.
+ * again and again, the newer pods of its controller are also spared, on every node, until the workload has recovered. So evictions cannot
+ * loop. The caller keeps `guards` between passes.
  */
 export async function* replacePodsWithoutRules(
   mesh: Mesh,
-  sparedAfterMs: Map<string, number>,
+  guards: Map<string, EvictionGuard>,
   signal: AbortSignal,
 ): AsyncGenerator<Pod> {
-  for (const [workload, afterMs] of sparedAfterMs)
-    if (hasRecovered(mesh, workload, afterMs)) sparedAfterMs.delete(workload);
-  const isSuccessor = (pod: Pod) => pod.createdMs > (sparedAfterMs.get(pod.workload) ?? Infinity);
+  const nowMs = mesh.clock.monotonic();
+  for (const [key, guard] of guards) {
+    const pods = podsOf(mesh, guard.workload);
+    if (pods.length > 0) guard.seenMs = nowMs;
+    if (hasRecovered(pods, guard.afterMs) || nowMs - guard.seenMs > forgetMs) guards.delete(key);
+  }
+  const keyOf = ({ workload, blocked }: Pod) => `${workload} ${blocked?.ownerUid}`;
+  const isSuccessor = (pod: Pod) => pod.createdMs > (guards.get(keyOf(pod))?.afterMs ?? Infinity);
   const findStuck = () => [
     ...mesh.objects.pods.values().filter((pod) => isStuck(mesh, pod) && !isSuccessor(pod)),
   ];
@@ -38,20 +52,26 @@ export async function* replacePodsWithoutRules(
   };
   let budget = maxPerPass;
   for (const pod of findStuck().filter(missedPlugin)) {
+    const [key, { workload }] = [keyOf(pod), pod];
+    const isFirst = !guards.has(key);
     // This comes first, because an eviction can succeed although its request fails.
-    if (!sparedAfterMs.has(pod.workload)) {
-      const createdMs = podsOf(mesh, pod.workload).map((one) => one.createdMs);
-      sparedAfterMs.set(pod.workload, Math.max(pod.createdMs, ...createdMs));
+    if (isFirst) {
+      const afterMs = Math.max(
+        pod.createdMs,
+        ...podsOf(mesh, workload).map((one) => one.createdMs),
+      );
+      guards.set(key, { workload, afterMs, seenMs: nowMs });
     }
-    if (!(await evict(mesh, pod, signal))) continue;
+    const outcome = await evict(mesh, pod, signal);
+    if (outcome === 'refused' && isFirst) guards.delete(key);
+    if (outcome !== 'evicted') continue;
     yield pod;
     if (--budget === 0) return;
   }
 }
 
 /** Returns true if a pod that was created after `afterMs` has started, and no pod of the workload still waits. */
-function hasRecovered(mesh: Mesh, workload: string, afterMs: number): boolean {
-  const pods = podsOf(mesh, workload);
+function hasRecovered(pods: readonly Pod[], afterMs: number): boolean {
   return (
     pods.some(({ createdMs }) => createdMs > afterMs) &&
     pods.every(({ sidecar }) => sidecar?.hasStarted !== false)
@@ -80,8 +100,8 @@ function isStuck(mesh: Mesh, pod: Pod): boolean {
   );
 }
 
-/** Returns false if the pod has changed or is gone, or if a disruption budget protects it. */
-async function evict({ client }: Mesh, pod: Pod, signal: AbortSignal): Promise<boolean> {
+/** Returns `changed` if the pod has changed or is gone, and `refused` if a disruption budget protects it. */
+async function evict({ client }: Mesh, pod: Pod, signal: AbortSignal) {
   const { namespace, uid, blocked } = pod;
   const name = pod.key.slice(namespace.length + 1);
   const eviction = {
@@ -92,13 +112,17 @@ async function evict({ client }: Mesh, pod: Pod, signal: AbortSignal): Promise<b
   };
   try {
     await client.post(`/api/v1/namespaces/${namespace}/pods/${name}/eviction`, eviction, signal);
-    return true;
+    return 'evicted';
   } catch (error) {
-    if (error instanceof KubeApiError && [404, 409, 429].includes(error.status ?? 0)) return false;
+    const status = error instanceof KubeApiError ? error.status : undefined;
+    if (status === 429) return 'refused';
+    if (status === 404 || status === 409) return 'changed';
     throw error;
   }
 }
 
 /** A sidecar that has its rules and its agent starts within seconds. */
 const patienceMs = 120_000;
+/** A workload that has had no pod for this long counts as deleted. */
+const forgetMs = 3_600_000;
 const maxPerPass = 10;
