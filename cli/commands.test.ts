@@ -17,7 +17,9 @@ const { commands, guide } = await loadCommands();
 function runWith(run: Server['run'], line: string) {
   const server = { namespace: 'current', run, openConsole: () => assert.fail() };
   const remote = meshCommands.map((one) => remoteCommand(one, one.path, async () => server, '9.0'));
-  return runCaptured(remote, ['mesh', ...withFlagsLast(line.split(' '))], { stdin: 'piped' });
+  return runCaptured(remote, ['mesh', ...withFlagsLast(line.split(' '), commands)], {
+    stdin: 'piped',
+  });
 }
 
 const echo: Server['run'] = async (words, { input = [], stdout }) => {
@@ -29,6 +31,7 @@ for (const [line, expected] of Object.entries({
   status: 'mesh status -namespace=current',
   '-n shop status -ojson': 'mesh status -output=json -namespace=shop',
   '-A connections --workloads': 'mesh connections -workloads=true',
+  '--workloads connections': 'mesh connections -workloads=true -namespace=current',
   'explain web billing/api -n shop': 'mesh explain -from=shop/web -to=billing/api',
   'prove web -to orders --wait 1m30s':
     'mesh prove -from=current/web -to=current/orders -wait=1m30s',

@@ -17,7 +17,7 @@ export async function runSigil(argv: readonly string[], io: CliIo): Promise<numb
     return runCli({ ...program, commands: [composeCommand(words)], argv: [first] });
   const { commands, guide } = await loadCommands();
   const loadGuide = () => Promise.resolve(guide);
-  return runCli({ ...program, commands, loadGuide, argv: withFlagsLast(argv) });
+  return runCli({ ...program, commands, loadGuide, argv: withFlagsLast(argv, commands) });
 }
 
 export async function loadCommands(): Promise<{ commands: readonly Command[]; guide: Guide }> {
@@ -49,11 +49,13 @@ export async function loadCommands(): Promise<{ commands: readonly Command[]; gu
 }
 
 /** Accepts two habits of kubectl's users: flags before the command, and `-ojson`. */
-export function withFlagsLast(argv: readonly string[]): string[] {
+export function withFlagsLast(argv: readonly string[], commands: readonly Command[]): string[] {
+  const isBoolean = (word: string) =>
+    commands.some(({ flags }) => flags[word.replace(/^--?/, '')]?.boolean === true);
   let count = 0;
   for (let word = argv[0]; word?.startsWith('-'); word = argv[count]) {
     if (/^--?(h|help|v|version)$/.test(word)) break;
-    count += /=|^-(A|ojson|-all-namespaces)$/.test(word) ? 1 : 2;
+    count += /=|^-ojson$/.test(word) || isBoolean(word) ? 1 : 2;
   }
   return [...argv.slice(count), ...argv.slice(0, count)].map((word) =>
     word === '-ojson' ? '-o=json' : word,

@@ -25,6 +25,10 @@ for (const [line, expected] of Object.entries({
   'logs -f job': 'logs -f job job-replica-2',
   'up --exit-code-from job': 'up --exit-code-from job',
   'port web 80': 'port web-sigil-network 80',
+  'port --index 2 job 80': 'port job-replica-2-sigil-network 80',
+  'port job 80 --protocol udp --index=2': 'port --protocol udp job-replica-2-sigil-network 80',
+  'exec -u job --index 2 job ls --index 1': 'exec -u job job-replica-2 ls --index 1',
+  'exec --index 3 job ls': 'exec --index 3 job ls',
   'exec web stop job': 'exec web stop job',
   'run -itp 1:2 -e -p web ls -p 3': 'run -i -t -e -p web ls -p 3',
   'run -p 1:2 top': 'run -p 1:2 top',
@@ -44,4 +48,12 @@ test('rewriteCommand opens the TCP ports that run publishes, and those of the se
 test('rewriteCommand keeps the sidecar of a detached run', () => {
   assert.deepEqual(rewrite('run -d web').removeLast, []);
   assert.equal(rewrite('run web').removeLast.length, 2);
+});
+
+test('rewriteCommand starts and removes no sidecar for a command that starts nothing', () => {
+  assert.deepEqual(rewrite('up --no-deps web').startFirst, ['web-sigil-proxy']);
+  for (const line of ['up --dry-run', 'up --no-start', 'run --dry-run']) {
+    const { startFirst, removeLast } = rewrite(`${line} --no-deps web`);
+    assert.deepEqual([startFirst, removeLast], [[], []], line);
+  }
 });

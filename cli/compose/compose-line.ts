@@ -47,16 +47,22 @@ export function rewriteCommand(
   const unchanged = { words, startFirst: [], removeLast: [] };
   const adding = (more: readonly string[]) => ({ ...unchanged, words: [...words, ...more] });
   switch (command) {
-    case 'port':
-      return {
-        ...unchanged,
-        words: [command, ...rest.map((one) => (named.includes(one) ? networkServiceOf(one) : one))],
-      };
-    case 'up':
+    case 'attach':
+    case 'exec':
+      return { ...unchanged, words: [command, ...withReplica(rest, project, (copy) => copy)] };
+    case 'port': {
+      // Unlike exec, it also takes options after the service.
+      const { options, operands } = splitOptions(rest, ['index', 'protocol']);
+      const ordered = [...options, ...operands];
+      return { ...unchanged, words: [command, ...withReplica(ordered, project, networkServiceOf)] };
+    }
+    case 'up': {
+      const starts = !rest.some((one) => /^--(dry-run|no-start)(=true)?$/.test(one));
       return {
         ...adding(replicas),
-        startFirst: rest.includes('--no-deps') ? copies.map(sidecarServiceOf) : [],
+        startFirst: starts && rest.includes('--no-deps') ? copies.map(sidecarServiceOf) : [],
       };
+    }
     case 'kill':
       // A signal such as HUP is meant for the application alone.
       return adding(
@@ -72,6 +78,37 @@ export function rewriteCommand(
         ? adding(replicas)
         : unchanged;
   }
+}
+
+/** Replaces the service and its `--index` with `serviceOf` that replica. Any other index is left to Compose. */
+function withReplica(
+  words: readonly string[],
+  project: ComposeProject,
+  serviceOf: (copy: string) => string,
+): readonly string[] {
+  const { valuesOf, without, rest } = readOptions(words, [
+    'index',
+    'protocol',
+    'detach-keys',
+    'env e',
+    'user u',
+    'workdir w',
+  ]);
+  const [name = '', ...more] = rest;
+  const service = findMeshed(project, name);
+  if (service === undefined) return words;
+  const copy = copiesOf(name, service)[Number(valuesOf('index').at(-1)) - 1];
+  return [...(copy === undefined ? without() : without('index')), serviceOf(copy ?? name), ...more];
+}
+
+/** Separates long options, with their values, from the other words. */
+function splitOptions(words: readonly string[], valued: readonly string[]) {
+  const { options = [], operands = [] } = Object.groupBy(words, (word, at) =>
+    word.startsWith('-') || valued.some((name) => words[at - 1] === `--${name}`)
+      ? 'options'
+      : 'operands',
+  );
+  return { options, operands };
 }
 
 /** Gives the container a network namespace of its own, as it has without the mesh, and moves its ports there. */
@@ -101,8 +138,8 @@ function rewriteRun(words: readonly string[], project: ComposeProject, runId: st
         labels: { ...service.labels, 'sigil/permissive-ports': permissive },
       },
     },
-    startFirst: has('no-deps') ? [sidecarServiceOf(copy)] : [],
-    removeLast: has('d', 'detach') ? [] : helpersOf(copy),
+    startFirst: has('no-deps') && !has('dry-run') ? [sidecarServiceOf(copy)] : [],
+    removeLast: has('d', 'detach', 'dry-run') ? [] : helpersOf(copy),
   };
 }
 

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { exitCodes, type CliIo } from '../../common/cli/command.ts';
 import { systemClock } from '../../common/clock/clock.ts';
@@ -122,7 +122,14 @@ function staleFileWarnings(files: readonly string[]): string[] {
 }
 
 function wasMeshed(folder: string): boolean {
-  return ['sigil-policies', 'compose.sigil.yaml'].some((name) => existsSync(join(folder, name)));
+  const hasSettings = (file: string) =>
+    dirname(file) === folder &&
+    isFile(file) &&
+    /^[^#\n]*\bx-sigil-mesh["']?\s*:/m.test(readFileSync(file, 'utf8'));
+  return (
+    ['sigil-policies', 'compose.sigil.yaml'].some((name) => existsSync(join(folder, name))) ||
+    defaultFiles(folder).some(hasSettings)
+  );
 }
 
 function isSameFolder(one: string, other = ''): boolean {

@@ -125,3 +125,14 @@ test('generateCompose reports a missing Docker, and writes nothing', async () =>
   await assert.rejects(generateIn(folder, 'out.yaml'), /compose\.yaml: docker is not on the PATH/);
   assert.deepEqual(readdirSync(folder), []);
 });
+
+test("createOverride keeps server and agent out of a project's network named sigil", () => {
+  const project = parseProject({ name: 'shop', networks: { sigil: {} } });
+  const { networks, services } = parse(createOverride(project, options).text) as {
+    networks: object;
+    services: Record<string, { networks?: string[] }>;
+  };
+  assert.deepEqual(networks, { 'sigil-mesh': { internal: true } });
+  for (const name of ['sigil-server', 'sigil-agent'])
+    assert.deepEqual(services[name]?.networks, ['sigil-mesh']);
+});

@@ -76,8 +76,6 @@ export function createOverride(project: ComposeProject, options: OverrideOptions
     services.set(name, service);
   };
   for (const [name, service] of Object.entries(base.services)) add(name, service);
-  if ('sigil' in project.networks)
-    throw new SpiffeError('INVALID_ARGUMENT', 'the mesh needs the network name sigil');
 
   for (const [name, service] of Object.entries(project.services)) {
     const exclusion = findExclusion(service);
@@ -138,6 +136,8 @@ function controlPlaneOf(project: ComposeProject, options: OverrideOptions) {
   const base = controlPlane(options, tokenBlocks(project.settings.apis ?? {}));
   const { 'sigil-server': server, 'sigil-agent': agent, 'sigil-console': web } = base.services;
   const pull = pullPolicyOf(options);
+  let network = 'sigil';
+  while (network in project.networks) network += '-mesh';
   // Docker chooses a free port, because a fixed one that is in use would fail the start.
   const published = {
     network_mode: 'bridge',
@@ -149,15 +149,20 @@ function controlPlaneOf(project: ComposeProject, options: OverrideOptions) {
   };
   const services = {
     ...base.services,
-    'sigil-server': { ...server, ...pull, labels: { [namespaceLabel]: options.namespace } },
+    'sigil-server': {
+      ...server,
+      ...pull,
+      networks: [network],
+      labels: { [namespaceLabel]: options.namespace },
+    },
     'sigil-agent': {
       ...agent,
       ...pull,
-      networks: [...agent.networks, ...networksForTokens(project)],
+      networks: [network, ...networksForTokens(project)],
     },
     'sigil-console': { ...web, ...pull, ...(options.publishesConsole && published) },
   };
-  return { ...base, services };
+  return { ...base, services, networks: { [network]: base.networks.sigil } };
 }
 
 function pullPolicyOf({ hasLocalImages }: OverrideOptions) {
