@@ -64,13 +64,13 @@ test('a policy is enforced when the sidecar has accepted its present generation,
   const { report, status, apply, mesh } = await shop(t);
   report();
   assert.partialDeepStrictEqual(await status(), { status: 'True', enforcedPods: 1 });
-  assert.equal(podMessages(mesh, 'shop')[0]?.envoy_version, '1.40.2');
+  assert.equal((await podMessages(mesh, 'shop'))[0]?.envoy_version, '1.40.2');
   // The third generation equals the first.
   for (const policy of [policyOf(2, 81), policyOf(3, 80)]) {
     await apply(policy);
     assert.partialDeepStrictEqual(await status(), { reason: 'Pending', enforcedPods: 0 });
   }
-  assert.match(podMessages(mesh, 'shop')[0]?.policy_warning ?? '', /has not accepted/);
+  assert.match((await podMessages(mesh, 'shop'))[0]?.policy_warning ?? '', /has not accepted/);
   report();
   assert.partialDeepStrictEqual(await status(), { status: 'True', observedGeneration: 3 });
 });
