@@ -19,6 +19,8 @@ peer kubeadm 'Kubernetes 1.34 (conda-forge), CoreDNS and the CSI driver (Go); co
 peer kubernetes 'the newest Kubernetes (Go)' "bash $cluster/build.sh"
 peer cilium 'Cilium (Go); clang and ipset (apt)' 'bash scripts/setup-cilium.sh'
 peer spire 'SPIRE (Go)' "bash scripts/setup-spire.sh ${SIGIL_SPIRE:-v1.15.3}"
+peer gateways "Envoy Gateway, Istio's pilot-agent and SPIRE's OIDC discovery provider (Go); Traefik (conda-forge)" \
+  'printf "%s\n" envoy-gateway pilot-agent oidc-discovery-provider traefik | xargs -n 1 bash scripts/setup-gateways.sh'
 peer clients 'gRPC and SPIFFE clients (Go, Maven, pip, Cargo)' \
   'bash integration/clients/build.sh all; node integration/clients/python/python-grpcio.ts'
 peer apps 'an image with Redis, PostgreSQL, nginx, etcd and NATS (Debian) and Prometheus (conda-forge); mmdebstrap (apt)' \
@@ -62,6 +64,7 @@ peers_of() {
     mesh:clients) echo mesh-tools envoy clients ;;
     mesh:cluster) echo docker images kubeadm envoy helm mesh-tools apps ;;
     platforms) echo docker kubeadm cilium envoy helm mesh-tools kernels ;;
+    gateways) echo docker kubeadm envoy helm gateways ;;
     console) echo docker kubeadm envoy helm chromium ;;
     kubernetes) echo docker images kubeadm kubernetes envoy helm spire cert-manager ;;
     *)
