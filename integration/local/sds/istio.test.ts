@@ -1,5 +1,5 @@
 // Tests an Envoy as Istio configures it: the Node only in the first message, no timeout, and one
-// secret that no SPIFFE agent has.
+// secret that no SPIFFE agent has. integration/gateways runs Istio's own pilot-agent.
 import assert from 'node:assert/strict';
 import { renameSync, writeFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
