@@ -2,8 +2,13 @@
 
 usage: failure-peer.py FUNCTION ARGUMENT…; prints what the function returns, or the name of its error.
 """
-import errno, socket, sys, threading, time
+import errno, os, socket, sys, threading, time
 from concurrent.futures import ThreadPoolExecutor
+
+
+def say(line):
+    """Prints a line in one write. print() takes two, so the lines of two threads could mix."""
+    os.write(1, f"{line}\n".encode())
 
 
 def serve(port):
@@ -14,7 +19,7 @@ def serve(port):
             data = connection.recv(1 << 16)
             if data == b"late":
                 connection.recv(1)
-                print("waiting", flush=True)
+                say("waiting")
                 sys.stdin.readline()
             while data:
                 connection.sendall(data)
@@ -24,7 +29,7 @@ def serve(port):
     print("listening", flush=True)
     while True:
         threading.Thread(target=echo, args=(listener.accept()[0],), daemon=True).start()
-        print("accepted", flush=True)
+        say("accepted")
 
 
 def connect(host, port, timeout="60"):
