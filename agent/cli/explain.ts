@@ -100,7 +100,9 @@ function attestationText({ attested_in: took, pod_trace: trace }: Explanation): 
     ...named.map((ref) => ['names', refText(ref)]),
     ...(chosen === null || named.length < 2 ? [] : [['chosen', refText(chosen)]]),
     ...(trace.source === '' ? [] : [['source', trace.source]]),
-    ...(waited === null ? [] : [['waited', `${millisecondsText(waited)}, when it came`]]),
+    ...(waited === null
+      ? []
+      : [['waited', `${millisecondsText(waited)} for the pod to be listed`]]),
     ...(trace.reason === '' ? [] : [['reason', trace.reason]]),
   );
   return columns(rows).trimEnd().split('\n');

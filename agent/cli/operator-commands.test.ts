@@ -275,7 +275,7 @@ test('explain -pod prints the cgroup, the chosen container, the source and the w
     names   container c2 of pod u2
     chosen  container c1 of pod u1
     source  pods_api
-    waited  15ms, when it came
+    waited  15ms for the pod to be listed
 
   Selectors
     (none)

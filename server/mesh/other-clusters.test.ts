@@ -158,8 +158,15 @@ test('mesh status says that it knows a virtual machine only from its file, and t
   await after(...machine(), objectOf('ServiceAccount', 'shop/report'));
   const pod = mesh.objects.pods.get('shop/external:report')!;
   const statusWith = (isServed: boolean) =>
-    findMeshStatus({ objects: mesh.objects, version: '1', isServed: () => isServed }, pod)
-      ?.message ?? '';
+    findMeshStatus(
+      {
+        objects: mesh.objects,
+        callers: { blocked: new Set() },
+        version: '1',
+        isServed: () => isServed,
+      },
+      pod,
+    )?.message ?? '';
   assert.match(statusWith(true), /^strict, as \S+, according to its MeshWorkload$/);
   assert.match(statusWith(false), /; its agent is not connected to this server$/);
 });

@@ -53,6 +53,14 @@ test('mesh explain shows a block where no policy selects the pod, until mesh unb
     assert.doesNotMatch((await run(explain)).out, /denied/);
   }));
 
+test('mesh status names the block as the reason why a pod has no identity', (t) =>
+  withReportingShop(t, async ({ run }) => {
+    await run(block);
+    const { out } = await run('mesh status $SOCKET -namespace shop');
+    assert.match(out, /^shop\/web-1: NoIdentity: its identity is blocked/m);
+    assert.doesNotMatch(out, /^shop\/orders-1: NoIdentity/m);
+  }));
+
 test('mesh block reaches the table while the API server is unreachable', (t) =>
   withReportingShop(t, async ({ run, cluster, clock, mesh }) => {
     cluster.goAway();

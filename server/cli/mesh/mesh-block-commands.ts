@@ -77,7 +77,7 @@ function unblockText(id: string, answer: BlockResponse): string {
 
 function sidecarsText({ acknowledged, unreached }: BlockResponse): string {
   const others = notesText('WARNING: not acknowledged by:', unreached);
-  return `Sidecars that have acknowledged it: ${acknowledged}.\n${others}`;
+  return `Sidecars of other pods that have acknowledged it: ${acknowledged}.\n${others}`;
 }
 
 /** Lists the pods that share a message in one line. */

@@ -108,7 +108,7 @@ const prove = defineCommand({
           .map(({ via, message }) => `A call by ${via} would be plain: ${message}`);
         const verdict =
           objection === undefined
-            ? `Proved: ${flags.from} calls ${flags.to} with mTLS, and their sidecars saw nothing plain.`
+            ? `Proved: ${flags.from} calls ${flags.to} with mTLS, and the sidecars of their present pods saw no plaintext.`
             : `Not proved: ${objection}. See "mesh explain".`;
         printMessage(
           io,

@@ -56,7 +56,7 @@ export function identity(survey: Survey, pageQuery: PageQuery): Sheet | undefine
       return verdict(
         'warn',
         'Blocked',
-        'Sidecars refuse it, and the server signs nothing for it. “mesh unblock” lifts that.',
+        'Sidecars refuse it, and the server signs nothing for it. “sigil unblock” lifts that.',
       );
     if (entries.length === 0)
       return verdict('quiet', 'Not registered', 'No entry has this SPIFFE ID now.');

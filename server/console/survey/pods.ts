@@ -64,7 +64,7 @@ export function surveyPod(
         : verdict('quiet', 'Not registered', why);
     }
     if (mesh && ids.every((id) => mesh.callers.blocked.has(id)))
-      return verdict('bad', 'Blocked', 'Its identity is blocked. “mesh unblock” lifts that.');
+      return verdict('bad', 'Blocked', 'Its identity is blocked. “sigil unblock” lifts that.');
     if (meshStatus?.reason === 'NoIdentity')
       return verdict('bad', 'No identity', sentence(meshStatus.message.replace(/; see .*/, '')));
     if (agent === undefined)

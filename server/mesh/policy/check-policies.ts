@@ -1,3 +1,4 @@
+import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
 import { findNetwork, hasRequestRules, selectPolicies } from '../../../mesh/policy/decision.ts';
 import type { Connection } from '../report/connection-log.ts';
 import { findClosedPorts, observedWorkloads, type ObservedWorkload } from './observed-workloads.ts';
@@ -36,8 +37,9 @@ export function checkPolicies(
     ...others,
   ]);
   const workloads = observedWorkloads(mesh, namespace, sinceMs);
-  const cutOff = workloads.flatMap(({ labels: ofPods, httpPorts, calls }) =>
+  const cutOff = workloads.flatMap(({ pods, labels: ofPods, httpPorts, calls }) =>
     calls.flatMap((connection) => {
+      if (connection.outcome === 'plain' && refusePlaintext(pods, connection.port)) return [];
       for (const labels of ofPods) {
         const isHttpPort = httpPorts.includes(connection.port);
         const call = { ...accessOf(connection), namespace, labels, isHttpPort };
@@ -84,6 +86,18 @@ export function checkPolicies(
     ],
     effective: drafts.filter((draft) => workloads.some((workload) => selects(draft, workload))),
   };
+}
+
+/** Returns true if strict mode already refuses a plaintext call, so that no policy changes anything for it. */
+function refusePlaintext(pods: ObservedWorkload['pods'], port: number): boolean {
+  return (
+    pods.length > 0 &&
+    pods.every(
+      ({ sidecar }) =>
+        sidecar?.mode === 'strict' &&
+        !hasPort([...sidecar.plainPorts, ...sidecar.permissivePorts], port),
+    )
+  );
 }
 
 function isSame(a: Policy, b: Policy): boolean {

@@ -208,6 +208,15 @@ test("check matches cidrs against a plaintext caller's address", (t) =>
     assert.deepEqual([await codeOf('10.9.0.0/24'), await codeOf('10.9.1.0/24')], [0, 1]);
   }));
 
+test('check leaves out an earlier plaintext call once strict mode refuses it', (t) =>
+  withReportingShop(t, async ({ run, report, after }) => {
+    await report(webToOrders({ outcome: 'plain', peer_id: '' }));
+    const code = async () => (await run(check, fileOf(meshPolicy('shop/orders', [])))).code;
+    assert.equal(await code(), 1);
+    await after(deploymentPod('shop/orders-1', { mode: 'strict' }));
+    assert.equal(await code(), 0);
+  }));
+
 test("suggest -keepPublishedPorts admits Docker's networks and the host's address on a MeshWorkload's permissive ports, once", (t) =>
   withReportingShop(t, async ({ run, report, after, apply }) => {
     const pod = meshPod('shop/db', {

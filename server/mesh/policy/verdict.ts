@@ -57,7 +57,7 @@ export function judgeCall(
 ): PolicyVerdict | undefined {
   const { caller, namespace, labels, port, request } = call;
   if (callers.blocked.has(caller))
-    return { outcome: 'denied', message: `${caller} is blocked; "mesh unblock" lifts that` };
+    return { outcome: 'denied', message: `${caller} is blocked; "sigil unblock" lifts that` };
   const deciding = decidingPolicies(policies, labels);
   const enforcing = deciding.filter(({ isEnforcing }) => isEnforcing);
   if (enforcing.length === 0 && foreignDomainsOf(trustDomain, [caller]).length > 0)

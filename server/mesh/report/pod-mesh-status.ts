@@ -23,6 +23,7 @@ export interface PodMeshStatus {
 
 interface MeshContext {
   readonly objects: MeshObjects;
+  readonly callers: { readonly blocked: ReadonlySet<string> };
   /** The version of this server. */
   readonly version: string;
   /** True when the agent of the node watches this server's table. */
@@ -61,6 +62,11 @@ export function findMeshStatus(mesh: MeshContext, pod: Pod): PodMeshStatus | und
       message: `the sidecar asks for ${sidecar.identity}, which registration does not give it; see "sigil-server entry explain -pod ${pod.key}"`,
     };
   }
+  if (ids.every((id) => mesh.callers.blocked.has(id)))
+    return {
+      reason: 'NoIdentity',
+      message: `its identity is blocked, so its calls are refused and it gets no new X509-SVID; "sigil unblock ${ids[0]}" lifts that`,
+    };
   if (!sidecar.hasStarted && !pod.isTerminating)
     return {
       reason: 'Waiting',
