@@ -211,10 +211,7 @@ test("readAnswer reports an error's code and Retry-After, without a token that i
 
 test('readAnswer takes a field that is null for an absent one', () => {
   const read = (status: number, json: object) =>
-    readAnswer(
-      { status, header: () => undefined, body: Buffer.from(JSON.stringify(json)) } as never,
-      0,
-    );
+    readAnswer({ status, header: () => undefined, body: Buffer.from(JSON.stringify(json)) }, 0);
   assert.equal(read(200, { access_token: 'a', expires_in: null }).expiresAtMs, 300_000);
   assert.throws(() => read(400, { error: 'invalid_client', error_description: null }), {
     result: 'invalid_client',
