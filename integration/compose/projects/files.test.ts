@@ -1,13 +1,16 @@
 // Compares what `sigil compose` and `compose generate` make of a project's files with what Compose itself does. No service starts.
 import assert from 'node:assert/strict';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../testkit/temporary-folder.ts';
 import { runCliOrFail, sigilFunction } from '../../harness/programs.ts';
 import { projectRoot } from '../../harness/project.ts';
 import { standIns } from '../harness/compose-project.ts';
 import { docker } from '../harness/docker.ts';
+
+/** The folder of the programs under test, from which their images are built. */
+const packageRoot = resolve(process.env['SIGIL_TEST_DIST'] ?? join(projectRoot, 'dist'), '..');
 
 interface Config {
   readonly name: string;
@@ -91,7 +94,7 @@ for (const [name, { files, enter = '', options = '' }] of Object.entries(cases))
     const report = await run(`${enter}\nsigil compose generate ${options}`);
     const kept = await config(/docker compose .*(?= up --wait)/.exec(report)?.[0] ?? '');
     assert.deepEqual([fresh.name, kept.name], [plain.name, plain.name]);
-    assert.equal(kept.services['sigil-server']?.build?.context, projectRoot.replace(/\/$/, ''));
+    assert.equal(kept.services['sigil-server']?.build?.context, packageRoot);
     for (const meshed of [fresh, kept]) {
       const own = Object.entries(meshed.services).filter(([key]) => !key.includes('sigil-'));
       assert.deepEqual(
