@@ -106,6 +106,6 @@ test('a workload calls an API with tokens of Keycloak, which renew, and an unkno
       assert.deepEqual([iss, azp], [realm, 'web']);
       return when(tokens.add(jti).size === 2);
     });
-    await agent.process.printed(/stranger.*invalid_client/);
+    await agent.process.printed(/invalid_client.*stranger/);
     assert.equal((await fetch(`http://127.0.0.1:${ports.stranger}`)).status, 503);
   }));
