@@ -40,7 +40,10 @@ export class TransitKeys implements KeyService {
       const id = name.startsWith(prefix)
         ? afterPrefix.exec(name.slice(prefix.length))?.[1]
         : undefined;
-      if (id !== undefined) found.push(await this.#read(id, name));
+      if (id === undefined) continue;
+      // A server with the same identifier may have deleted the key since it was listed.
+      const versions = await this.#call('GET', pathOf(name));
+      if (versions) found.push(keyOf(id, name, versions));
     }
     return found.toSorted((a, b) => a.createdAtMs - b.createdAtMs).map(({ key }) => key);
   }
@@ -52,7 +55,7 @@ export class TransitKeys implements KeyService {
     const name = this.#attempts.get(attempt) ?? `${identifier.value}-${randomUUID()}-${id}`;
     this.#attempts.set(attempt, name);
     await this.#call('POST', pathOf(name), { type: transitTypes[type], exportable: false });
-    const { key } = await this.#read(id, name);
+    const { key } = keyOf(id, name, await this.#call('GET', pathOf(name)));
     this.#attempts.delete(attempt);
     return key;
   }
@@ -77,13 +80,6 @@ export class TransitKeys implements KeyService {
     await this.#call('DELETE', pathOf(name));
   }
 
-  async #read(id: string, name: string) {
-    const data = await this.#call('GET', pathOf(name));
-    const first = parse(keyVersions, data, `version 1 of key ${JSON.stringify(name)}`).keys[1];
-    const key = storedKeyOf(id, name, spkiOf(createPublicKey(first.public_key)));
-    return { key, createdAtMs: Date.parse(first.creation_time) };
-  }
-
   async #call(method: VaultRequest['method'], path: string, body?: object) {
     const { session, mount, signal } = this.#options;
     const request = {
@@ -94,6 +90,12 @@ export class TransitKeys implements KeyService {
     };
     return (await session.call(request, signal)).data;
   }
+}
+
+function keyOf(id: string, name: string, versions: unknown) {
+  const first = parse(keyVersions, versions, `version 1 of key ${JSON.stringify(name)}`).keys[1];
+  const key = storedKeyOf(id, name, spkiOf(createPublicKey(first.public_key)));
+  return { key, createdAtMs: Date.parse(first.creation_time) };
 }
 
 function pathOf(name: string): string {
