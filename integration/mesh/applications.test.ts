@@ -9,6 +9,7 @@ import { after, afterEach, before, suite, test } from 'node:test';
 import { helmPath } from '../../scripts/chart/render.ts';
 import { claimsOf } from '../harness/outside-api.ts';
 import { eventually, PermanentFailure, when } from '../harness/poll.ts';
+import { projectRoot } from '../harness/project.ts';
 import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
 import { Deployment } from '../kubernetes/deployment.ts';
 import { lenientProbe, object } from './objects.ts';
@@ -417,7 +418,9 @@ suite(
         name,
         image: 'localhost/sigil-agent:test',
         imagePullPolicy: 'Never',
-        workingDir: '/opt/sigil',
+        // The image has grpc-js only inside its bundle.
+        workingDir: '/client',
+        volumeMounts: [{ name: 'modules', mountPath: '/client/node_modules', readOnly: true }],
         command: ['node', '--input-type=module', '-e', program],
         args: ['call', name, '/etcdserverpb.Maintenance/Status'],
       }));
@@ -433,7 +436,13 @@ suite(
           ),
         /^(spiffe:\S+){2}$/,
       );
-      const spec = { containers, serviceAccountName: 'client', terminationGracePeriodSeconds: 1 };
+      const volumes = [{ name: 'modules', hostPath: { path: `${projectRoot}/node_modules` } }];
+      const spec = {
+        containers,
+        volumes,
+        serviceAccountName: 'client',
+        terminationGracePeriodSeconds: 1,
+      };
       await sigil.cluster.apply(object('Pod', 'permissive/load', spec));
       const countsOf = async (name: string) =>
         JSON.parse(await sh(`${kubectl} logs load -c ${name} --tail 1`)) as Counts;

@@ -50,12 +50,3 @@ spec:
           readinessProbe:
             { httpGet: { port: 9000, path: /health }, periodSeconds: 1, timeoutSeconds: 20 }
           lifecycle: { preStop: { sleep: { seconds: 10 } } }
----
-# The namespace may have a default deny.
-apiVersion: sigil.dev/v1alpha1
-kind: MeshPolicy
-metadata: { name: rolling }
-spec:
-  podSelector: { matchLabels: { app: rolling } }
-  mode: Enforce
-  rules: [{ from: [{ serviceAccount: client }] }]
