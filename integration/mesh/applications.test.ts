@@ -18,6 +18,7 @@ import { failuresIn, trafficProgram, type Counts } from './traffic.ts';
 const namespaces = ['outside', 'permissive', 'strict'];
 const dashboardFile = 'observability/grafana/dashboards/sigil-mesh.json';
 const vendor = 'vendor.outside.svc.cluster.local';
+const balancesInPods = process.env['SIGIL_CILIUM'] === 'socketLB.hostNamespaceOnly=false';
 const psql = 'PGPASSWORD=pw psql -U app -d postgres -qAt';
 
 /**
@@ -309,22 +310,27 @@ suite(
       assert.equal(await isReadable('"mark-strict-from-outside"'), false);
     });
 
-    test('mesh prove fails after a call through a NodePort, which the capture can read', async () => {
+    test('mesh prove agrees with the capture on a call through a NodePort', async () => {
       const [node, port] = [
         await sigil.podOf('permissive', 'app=web', '.status.hostIP'),
         await sh('kubectl -n permissive get service web -o jsonpath={.spec.ports[0].nodePort}'),
       ];
       await runScript('permissive', `curl -sS web/; curl -sS ${node}:${port}/?by-node-port`);
-      await converges(
-        'the call is captured',
-        async () => String(await isReadable('by-node-port')),
-        'true',
-      );
       const prove = () =>
         mesh('prove -from permissive/client -to permissive/web -wait 0s -since 20m').catch(
           (error: unknown) => (error as { stdout: string }).stdout,
         );
-      await converges('the proof fails', prove, /Not proved: .*plain/);
+      const isCaptured = async (text: string) => String(await isReadable(text));
+      if (balancesInPods) {
+        // The balancer turns the node's address into the pod's. A later plaintext call shows that the capture is up to date.
+        await runScript('outside', 'curl -sS web/?after-node-port');
+        await converges('the later call is captured', () => isCaptured('after-node-port'), 'true');
+        assert.equal(await isReadable('by-node-port'), false);
+        await converges('the proof holds', prove, /^Proved/m);
+      } else {
+        await converges('the call is captured', () => isCaptured('by-node-port'), 'true');
+        await converges('the proof fails', prove, /Not proved: .*plain/);
+      }
     });
 
     test('suggested policies are enforced without a failed call or a closed connection, and deny a new caller', async () => {
