@@ -15,13 +15,17 @@ interface Matcher {
   readonly any?: true;
   readonly and_rules?: { readonly rules: readonly Matcher[] };
   readonly or_rules?: { readonly rules: readonly Matcher[] };
+  readonly not_rule?: Matcher;
   readonly destination_port?: number;
   readonly filter_state?: { readonly key: string; readonly string_match: StringMatcher };
   readonly header?: { readonly name: string; readonly string_match: StringMatcher };
   readonly url_path?: { readonly path: StringMatcher };
 }
 
-type StringMatcher = { readonly exact: string } | { readonly prefix: string };
+type StringMatcher =
+  | { readonly exact: string }
+  | { readonly prefix: string }
+  | { readonly contains: string; readonly ignore_case?: true };
 
 /** Decodes a served filter, and returns a function that says whether a request passes it. */
 export function parseRbac(filter: Uint8Array): (call: Call) => boolean {
@@ -40,6 +44,7 @@ function matches(matcher: Matcher, call: Call): boolean {
   if (any) return true;
   if (and_rules) return and_rules.rules.every((one) => matches(one, call));
   if (or_rules) return or_rules.rules.some((one) => matches(one, call));
+  if (matcher.not_rule) return !matches(matcher.not_rule, call);
   if (destination_port !== undefined) return destination_port === call.port;
   if (filter_state?.key === 'sigil.caller') return fits(filter_state.string_match, call.caller.id);
   if (header?.name === ':method') return fits(header.string_match, call.request?.method);
@@ -48,7 +53,10 @@ function matches(matcher: Matcher, call: Call): boolean {
 }
 
 function fits(matcher: StringMatcher, text = ''): boolean {
-  return 'exact' in matcher ? text === matcher.exact : text.startsWith(matcher.prefix);
+  if ('exact' in matcher) return text === matcher.exact;
+  if ('prefix' in matcher) return text.startsWith(matcher.prefix);
+  const fold = (one: string) => (matcher.ignore_case ? one.toLowerCase() : one);
+  return fold(text).includes(fold(matcher.contains));
 }
 
 function objectOf(struct: envoy.extract.Struct | null): object {
