@@ -1,3 +1,4 @@
-// Runs the mesh's test of an enforced policy on Cilium, with the socket load balancer also in pods.
+// Runs the mesh's tests of an enforced policy and of real applications on Cilium, with the socket load balancer also in pods.
 process.env['SIGIL_CILIUM'] = 'socketLB.hostNamespaceOnly=false';
 await import('../mesh/enforcement.test.ts');
+await import('../mesh/applications.test.ts');

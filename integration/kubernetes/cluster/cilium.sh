@@ -15,11 +15,12 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 export KUBECONFIG=$pki/admin-$node_name.conf KUBECACHEDIR=$node/kubectl-cache PATH=$bin:$PATH
 cgroup=$(awk '$3 == "cgroup2" {found = $2} END {print found}' /proc/mounts)
 
-# The nodes already route each other's pods. The operator, Envoy and the health checks are not built.
+# The nodes already route each other's pods. Virtual machines on the nodes' network call pods and ClusterIPs, so Cilium must not
+# masquerade what goes there. The operator, Envoy and the health checks are not built.
 configure() {
   "$(bash "$here/../../../scripts/setup-helm.sh")" template cilium "$cilium/chart" -n kube-system -s templates/cilium-configmap.yaml \
     --kube-version "$kubeadm_version" --set kubeProxyReplacement=true,cni.exclusive=false,ipam.mode=kubernetes \
-    --set routingMode=native,ipv4NativeRoutingCIDR=10.88.0.0/16,devices=nodebr \
+    --set routingMode=native,ipv4NativeRoutingCIDR=10.0.0.0/8,devices=nodebr,bpf.lbExternalClusterIP=true \
     --set l7Proxy=false,envoy.enabled=false,hubble.enabled=false,healthChecking=false,endpointHealthChecking.enabled=false \
     --set "$1" | kubectl apply -f -
 }
