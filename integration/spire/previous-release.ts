@@ -28,18 +28,12 @@ export const previous: Release = {
   schemaVersion: 5,
 };
 
-/** The release whose images `scripts/build-images.sh release` builds. */
-const lastRelease: Release = {
-  version: '0.2.0',
-  commit: 'eadfc6f32e7fad8a8f0f23007fa63b21e98de835',
-  schemaVersion: 7,
-};
-
 /** Every release. Add each new one. */
 export const releases: readonly Release[] = [
   previous,
-  lastRelease,
+  { version: '0.2.0', commit: 'eadfc6f32e7fad8a8f0f23007fa63b21e98de835', schemaVersion: 7 },
   { version: '0.3.0', commit: '129df0ccd9b8e823a0779a6157852c5e4acc7664', schemaVersion: 8 },
+  { version: '0.4.0', commit: 'a317bd2a6c548419788bc5ffab88fde70fd87f19', schemaVersion: 9 },
 ];
 
 /** Returns why the previous release is unavailable, or undefined. In CI a missing release is a failure, not a reason to skip. */

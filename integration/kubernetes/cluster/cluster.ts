@@ -78,6 +78,7 @@ export type Image =
   | 'postgres'
   | 'release-0.2'
   | 'release-0.3'
+  | 'release-0.4'
   | 'spire';
 
 export interface ClusterOptions {

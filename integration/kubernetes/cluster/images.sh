@@ -4,7 +4,7 @@
 #   pause     every pod needs it          sigil     server and agent, by the Dockerfile from this tree
 #   box       busybox and the tool peer   envoy, mariadb, postgres, spire     as scripts/build-images.sh makes them
 #   kubectl   of the cluster's build      apps      unmodified programs of Debian, and conda-forge's Prometheus
-#                                         release-0.2, release-0.3     server and agent, under the names that their chart uses
+#                                         release-0.2 to release-0.4   server and agent, under the names that their chart uses
 #
 #   images.sh KUBERNETES_BIN OUT_FOLDER NAME…
 #
@@ -123,9 +123,10 @@ for name in "$@"; do
       archive "$name" '' from_engine release \
         sigil.invalid/sigil-server:0.1.0=SIGIL_0_2_SERVER_IMAGE sigil.invalid/sigil-agent:0.1.0=SIGIL_0_2_AGENT_IMAGE
       ;;
-    release-0.3)
+    release-0.[34])
+      minor=${name#*.}
       archive "$name" '' from_engine release \
-        sigil.invalid/sigil-server:0.3.0=SIGIL_0_3_SERVER_IMAGE sigil.invalid/sigil-agent:0.3.0=SIGIL_0_3_AGENT_IMAGE
+        "sigil.invalid/sigil-server:0.$minor.0=SIGIL_0_${minor}_SERVER_IMAGE" "sigil.invalid/sigil-agent:0.$minor.0=SIGIL_0_${minor}_AGENT_IMAGE"
       ;;
     envoy | mariadb | postgres | spire)
       tag=localhost/${name/spire/spire-server}:test
