@@ -21,6 +21,8 @@ type Pending = Omit<ObservationUpdate, 'data'> & { readonly fact: Fact };
 
 /** The stored observations of a cluster, in memory. Writes are batched, and become visible only once they are read back from the database, as on other servers. */
 export class ObservationMirror {
+  /** Whether the last `sync` failed, so that the rows may be outdated. */
+  isFailing = false;
   readonly #options: MirrorOptions;
   readonly #rows = new Map<string, Observation>();
   readonly #pending = new Map<string, Pending>();
@@ -60,7 +62,10 @@ export class ObservationMirror {
       await this.#write(what);
       await this.#read();
     });
-    this.#syncing = syncing.catch(() => undefined);
+    this.#syncing = syncing.then(
+      () => (this.isFailing = false),
+      () => (this.isFailing = true),
+    );
     return syncing;
   }
 

@@ -166,3 +166,22 @@ test('a namespace with many policies does not delay the status of another', asyn
   const writes = cluster.requests.filter((one) => one.endsWith('/status'));
   assert.deepEqual([writes.findIndex((one) => one.includes('/shop/')), writes.length], [50, 121]);
 });
+
+test('without the database, a changed policy reaches the table of each server, and its status names the database', async (t) => {
+  const { apply, digest, mesh, report, second, status, store } = await shop(t);
+  report();
+  await status();
+  const fail = () => Promise.reject(new Error('database is not reachable'));
+  t.mock.method(store.observations, 'merge', fail);
+  t.mock.method(store.observations, 'since', fail);
+  t.mock.method(store.leases, 'find', fail);
+  assert.equal((await status(60_000)).reason, 'DatastoreUnavailable');
+  const before = digest();
+  await apply(policyOf(2, 81));
+  assert.notEqual(digest(), before);
+  assert.equal(mesh.builder.table.version, second.builder.table.version);
+  report();
+  assert.match((await status()).message, /database is unreachable or not writable/);
+  t.mock.restoreAll();
+  assert.equal((await status(10_000)).reason, 'Enforced');
+});

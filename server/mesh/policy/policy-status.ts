@@ -117,7 +117,14 @@ export function policyStatus(mesh: StatusMesh, policy: Policy, all: Iterable<Pod
 type State = Omit<Condition, 'type'>;
 
 /** The reasons for which an enforcing policy is not in effect on a pod. The first that applies to any pod is shown. */
-const reasonsByWeight = ['NotEnforced', 'Rejected', 'AgentDisconnected', 'StaleTable', 'Pending'];
+const reasonsByWeight = [
+  'NotEnforced',
+  'Rejected',
+  'DatastoreUnavailable',
+  'AgentDisconnected',
+  'StaleTable',
+  'Pending',
+];
 
 function enforcedCondition(
   { isEnforcing }: Policy,

@@ -29,7 +29,8 @@ interface Mesh {
 
 /** Why it is not proved that a sidecar enforces its pod's present policies. `reason` is that of the condition `Enforced`. */
 interface MissingProof {
-  readonly reason: 'Rejected' | 'AgentDisconnected' | 'StaleTable' | 'Pending';
+  readonly reason:
+    'Rejected' | 'DatastoreUnavailable' | 'AgentDisconnected' | 'StaleTable' | 'Pending';
   readonly message: string;
 }
 
@@ -40,6 +41,7 @@ export class SidecarStates {
   /** The reports at the last call of `changedNamespaces`, by node. */
   #seen = new Map<string, SidecarReport | undefined>();
   #wasStale = false;
+  #wasFailing = false;
 
   constructor(mesh: Mesh) {
     this.#mesh = mesh;
@@ -100,6 +102,8 @@ export class SidecarStates {
   #causeOfDelay(pod: Pod, what: 'policies' | 'blocks'): MissingProof {
     const { observations, clock } = this.#mesh;
     const state = this.find(pod);
+    if (observations.isFailing)
+      return { reason: 'DatastoreUnavailable', message: datastoreMessage };
     if (!hasHeartbeat(observations, pod.node, clock.now()))
       return { reason: 'AgentDisconnected', message: 'its agent is connected to no server' };
     if (this.#findReport(pod.node) === undefined)
@@ -119,9 +123,10 @@ export class SidecarStates {
     const { nodeUids, namespaces } = this.#mesh.objects;
     const before = this.#seen;
     this.#seen = new Map(nodeUids.keys().map((node) => [node, this.#findReport(node)]));
-    const wasStale = this.#wasStale;
+    const [wasStale, wasFailing] = [this.#wasStale, this.#wasFailing];
+    this.#wasFailing = this.#mesh.observations.isFailing;
     this.#wasStale = this.#isOwnTableStale;
-    if (wasStale !== this.#wasStale) return namespaces.keys();
+    if (wasStale !== this.#wasStale || wasFailing !== this.#wasFailing) return namespaces.keys();
 
     const changed = new Set<string>();
     for (const [node, report] of this.#seen) {
@@ -161,6 +166,9 @@ export class SidecarStates {
 
 export const staleTableMessage =
   'a server cannot follow the cluster, so changes to policies do not reach the pod';
+
+const datastoreMessage =
+  "the server's database is unreachable or not writable, so sidecars' reports cannot be recorded; policies still reach connected agents";
 
 /** Far more than a kubelet runs. */
 const maxSidecars = 2_000;
