@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { connect } from 'node:tls';
 import { bundleService } from '../../../common/rpc/services/bundle.ts';
 import { localAuthorityService } from '../../../common/rpc/services/local-authority.ts';
 import { parseCertificate } from '../../../common/x509/certificate.ts';
+import { certificatesToPem } from '../../../common/x509/pem.ts';
+import { createTestCa } from '../../../testkit/pki/test-ca.ts';
 import { startTestServer } from '../../../testkit/server/running-server.ts';
 
 const timeoutMs = 10_000;
@@ -58,6 +61,38 @@ test('ActivateX509Authority rejects an empty ID and an ID that is not the prepar
       { code: 'INVALID_ARGUMENT' },
     );
   }
+});
+
+test('with an upstream authority, a self-signed CA from before can be tainted and revoked, but no intermediate', async (t) => {
+  const options = { plugins: '' };
+  const server = await startTestServer(t, options);
+  const { rootDer, keyPair } = await createTestCa({ trustDomain: 'zeta.test' });
+  const path = `${server.folder}/upstream`;
+  writeFileSync(`${path}.crt`, certificatesToPem([rootDer]));
+  writeFileSync(`${path}.key`, keyPair.privateKey.export({ type: 'pkcs8', format: 'pem' }));
+  options.plugins = `UpstreamAuthority "disk" { plugin_data { cert_file_path = "${path}.crt", key_file_path = "${path}.key" } }`;
+  await server.restart();
+  const [{ admin }, service] = [server, localAuthorityService];
+  const replace = async () => {
+    await admin.unary(service.PrepareX509Authority, {});
+    const { active, prepared } = await admin.unary(service.GetX509AuthorityState, {});
+    await admin.unary(service.ActivateX509Authority, { authority_id: prepared!.authority_id });
+    return { authority_id: active!.authority_id };
+  };
+  const selfSigned = await replace();
+  await admin.unary(service.TaintX509Authority, selfSigned);
+  await admin.unary(service.RevokeX509Authority, selfSigned);
+  const { x509_authorities: roots } = await admin.unary(bundleService.GetBundle, {});
+  assert.equal(certificatesToPem(roots.map(({ asn1 }) => asn1)), certificatesToPem([rootDer]));
+  const intermediate = await replace();
+  await assert.rejects(
+    admin.unary(service.TaintX509Authority, intermediate),
+    /if there is an upstream authority/,
+  );
+  await assert.rejects(
+    admin.unary(service.RevokeX509Authority, intermediate),
+    /if there is an upstream authority/,
+  );
 });
 
 test('the LocalAuthority API rejects an upstream taint without an upstream, and does not serve WIT', async (t) => {

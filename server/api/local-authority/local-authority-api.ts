@@ -68,13 +68,13 @@ function x509Methods({
       activated_authority: await act('activate', id),
     })),
     serveUnary(service.TaintX509Authority, async ({ authority_id: id }) => {
-      requireSelfSigned(authorities, 'tainted');
+      requireSelfSigned(authorities, id, 'tainted');
       const tainted = await act('taint', id);
       await onTainted();
       return { tainted_authority: tainted };
     }),
     serveUnary(service.RevokeX509Authority, async ({ authority_id: id }) => {
-      requireSelfSigned(authorities, 'revoked');
+      requireSelfSigned(authorities, id, 'revoked');
       return { revoked_authority: await act('revoke', id) };
     }),
   ];
@@ -134,10 +134,14 @@ function message({ authorityId, notAfterMs, upstreamAuthorityId }: AuthorityView
 
 /**
  * As in SPIRE 1.15: with an upstream, trust comes from the upstream's root, so only that can be
- * tainted.
+ * tainted. A self-signed CA from before the upstream was added is its own root.
  */
-function requireSelfSigned({ hasUpstream }: LocalAuthorities, done: string): void {
-  if (!hasUpstream) return;
+function requireSelfSigned(
+  { hasUpstream, x509: { next } }: LocalAuthorities,
+  id: string,
+  done: string,
+): void {
+  if (!hasUpstream || (next?.authorityId === id && next.upstreamAuthorityId === '')) return;
   const text = `local authority can't be ${done} if there is an upstream authority`;
   throw new SpiffeError('FAILED_PRECONDITION', text);
 }
