@@ -1,3 +1,4 @@
+import { withDeadline } from '../../common/clock/deadline.ts';
 import { holdingsService } from '../../common/rpc/services/server-console.ts';
 import type { AgentPlugins } from '../catalog/catalog.ts';
 import { ServerWatch } from '../client/server-watch.ts';
@@ -17,7 +18,7 @@ export function startNode(
   { changes, manager }: Identities,
   { callers, serving, streams }: Workloads,
 ): void {
-  const { clock, config, incidents, log, run, version } = context;
+  const { clock, config, incidents, lifecycle, log, run, version } = context;
   const { client } = server;
   const serverWatch = new ServerWatch({
     watch: (onNotice, signal) => client.watchChanges(onNotice, signal),
@@ -45,7 +46,8 @@ export function startNode(
     server.on('dialled', () => part.reconnected());
   }
   server.on('connected', () => {
-    client.postStatus(version, AbortSignal.timeout(30_000)).catch((error: unknown) => {
+    const post = (signal: AbortSignal) => client.postStatus(version, signal);
+    withDeadline(clock, 30_000, lifecycle.signal, post).catch((error: unknown) => {
       // Older servers lack the method, and nothing depends on it.
       log.debug('Failed to post the status of the agent', { error });
     });

@@ -2,7 +2,7 @@ import { cpuUsage, memoryUsage } from 'node:process';
 import { systemClock, type Clock } from '../clock/clock.ts';
 import { messageWithCauses } from '../errors/spiffe-error.ts';
 import type { OwnIdentity } from '../http/prometheus-listener.ts';
-import { Lifecycle, onSignal, terminationSignal } from '../lifecycle/lifecycle.ts';
+import { exitAfter, Lifecycle, onSignal, terminationSignal } from '../lifecycle/lifecycle.ts';
 import { giveBackMemory, keepHeapSmall, memoryOfProcess } from '../process/spare-memory.ts';
 import type { LogConfig } from '../log/log-config.ts';
 import type { LogFields, Logger } from '../log/logger.ts';
@@ -89,6 +89,7 @@ export async function runProgram(program: Program, io: CliIo): Promise<number> {
   const ended = (io.signal === undefined ? terminationSignal() : abortOf(io.signal)).then(
     (signal) => {
       log.info('Shutting down', { signal });
+      if (io.signal === undefined) exitAfter(shutdownLimitMs, log);
       ending.abort(new Error('shutdown requested'));
     },
   );
@@ -134,6 +135,9 @@ export async function runProgram(program: Program, io: CliIo): Promise<number> {
     return exitCodes.failed;
   }
 }
+
+/** Above the 5 s that open calls get, and below the 10 s after which Docker kills. Stored state survives any exit. */
+const shutdownLimitMs = 8_000;
 
 function whileStarting({ name }: Program): Checks {
   const state = { live: true, ready: false, readyDetails: { err: 'starting' } };

@@ -78,6 +78,14 @@ export async function terminationSignal(): Promise<NodeJS.Signals> {
   return first;
 }
 
+/** Exits the process if it still runs after `ms`. The timer does not keep it alive. */
+export function exitAfter(ms: number, log: Logger): void {
+  AbortSignal.timeout(ms).addEventListener('abort', () => {
+    log.warn('Exiting without waiting any longer for a peer that does not answer');
+    process.exit(process.exitCode ?? 0);
+  });
+}
+
 /** Calls `run` on each signal called `name`. Returns a function that removes the handler. */
 export function onSignal(name: NodeJS.Signals, run: () => void): () => void {
   process.on(name, run);
