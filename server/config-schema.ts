@@ -102,6 +102,9 @@ export const serverBlockSchema = z.strictObject({
     z.array(z.string()),
     'the PROXY protocol is not read; rate limits see the address of the connection',
   ),
+  datastore_outage_limit: durationSchema()
+    .refine((ms) => ms >= 0, 'must not be negative')
+    .optional(),
   prune_attested_nodes_expired_for: positiveDuration().optional(),
   prune_attested_nodes_batch_size: z.int().min(1).max(10_000).default(1000),
   prune_tofu_nodes: z.boolean().default(false),

@@ -363,3 +363,15 @@ test('a duration below its minimum is raised, with a warning', () => {
     'cache_reload_interval of 50ms is too short: using 100ms',
   ]);
 });
+
+test('datastore_outage_limit is 12 hours, or 0 in production, unless it is set', () => {
+  const limitOf = (text: string) => load(fileOf(`${minimal}\n${text}`)).outageLimitMs;
+  const production = 'enrollment { production = true }';
+  assert.equal(limitOf(''), 12 * 3_600_000);
+  assert.equal(limitOf(production), 0);
+  assert.equal(limitOf(`${production}\ndatastore_outage_limit = "1m"`), 60_000);
+  assert.throws(
+    () => limitOf('datastore_outage_limit = "-1h"'),
+    /datastore_outage_limit.*negative/,
+  );
+});

@@ -34,6 +34,8 @@ export interface ServerConfig {
   readonly consoleSocketPath?: string;
   readonly adminIds: ReadonlySet<SpiffeId>;
   readonly agentTtlMs: number;
+  /** How long past its recorded expiry an agent is served while the datastore cannot be written. */
+  readonly outageLimitMs: number;
   readonly x509SvidTtlMs: number;
   readonly jwtSvidTtlMs: number;
   readonly ca: {
@@ -166,6 +168,8 @@ function resolveConfig(
       ),
     }),
     adminIds: attempt('admin_ids', () => new Set(server.admin_ids.map(parseSpiffeId))),
+    outageLimitMs:
+      server.datastore_outage_limit ?? (server.enrollment.production ? 0 : 12 * 3_600_000),
     agentTtlMs: server.agent_ttl ?? server.default_x509_svid_ttl,
     x509SvidTtlMs: server.default_x509_svid_ttl,
     jwtSvidTtlMs: server.default_jwt_svid_ttl,

@@ -119,7 +119,7 @@ await withPostgres('the server during a PostgreSQL outage', (database) => {
     const server = await startTestServer(t, {
       postgres: where,
       plugins: cluster.plugin,
-      server: 'enrollment { refusals_per_second = 1 }',
+      server: 'datastore_outage_limit = "0"\nenrollment { refusals_per_second = 1 }',
     });
     await bindAgents(server.admin);
     await enroll(server, token);
@@ -136,6 +136,40 @@ await withPostgres('the server during a PostgreSQL outage', (database) => {
     await untilTrue('the server is ready', () => isReady(server, true));
     // Enroll many at once, because the normal refill would be enough for a single one.
     await Promise.all(Array.from({ length: 20 }, () => enroll(server, token)));
+  });
+
+  test('an enrolled agent and the pod that replaces it attest during an outage, and both servers accept them', async (t) => {
+    const cluster = await startFakeCluster(t);
+    const token = cluster.addAgent('agent-1', 'n1');
+    const options = { postgres: await database.emptySchema(), plugins: cluster.plugin };
+    const audited: unknown[] = [];
+    const log: Logger = {
+      ...silentLogger,
+      child: () => log,
+      info: (_, fields) => fields?.method === 'AttestAgent' && audited.push(fields.decision),
+    };
+    const server = await startTestServer(t, {
+      ...options,
+      log,
+      server: 'audit_log_enabled = true',
+    });
+    await bindAgents(server.admin);
+    await enroll(server, token);
+    const other = await startTestServer(t, options);
+    await database.halt('SIGINT');
+    t.after(() => database.resume());
+    await syncedIds(other.dial(await enroll(server, token)));
+    assert.deepEqual(audited, ['accepted', 'extended']);
+
+    await assert.rejects(enroll(server, cluster.addAgent('of-a-new-node')), {
+      code: 'UNAVAILABLE',
+    });
+    await assert.rejects(enroll(server, cluster.addAgent('beside-it', 'n1')), {
+      code: 'FAILED_PRECONDITION',
+    });
+    cluster.api.objects.delete('namespaces/spire/pods/agent-1');
+    const successor = await enroll(server, cluster.addAgent('agent-2', 'n1'));
+    for (const one of [server, other]) await syncedIds(one.dial(successor));
   });
 
   test('the server waits for its database at startup and logs that', async (t) => {

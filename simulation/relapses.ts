@@ -95,7 +95,7 @@ export const relapses: Readonly<Record<string, readonly Edit[]>> = {
   tokenIsKeptForAnyAudience: [[tokens, '...[...new Set(audience)].sort()', 'audience[0]']],
   audiencesShareOneRequest: [[tokens, 'keyOf(entry.spiffeId, audience)]', 'entry.spiffeId]']],
   banIsNotChecked: [
-    ['server/attestation/agents.ts', 'known?.serialNumber === svid.serialNumber &&', 'known &&'],
+    ['server/attestation/agents.ts', 'standsFor(svid.serialNumber, agent[field]) &&', ''],
   ],
   withdrawnAgentKeepsStreams: [['agent/serving.ts', 'listener(this.reason())', 'void listener']],
   evictedAgentStaysOut: [['agent/svid/denial.ts', "    'AGENT_NOT_ATTESTED',\n", '']],

@@ -13,6 +13,8 @@ import type { HttpResponse, HttpHandler } from './http-server.ts';
 export interface CheckState {
   readonly live: boolean;
   readonly ready: boolean;
+  /** Whether a load balancer should send clients here. Defaults to `ready`. */
+  readonly serving?: boolean;
   readonly liveDetails?: Readonly<Record<string, unknown>>;
   readonly readyDetails?: Readonly<Record<string, unknown>>;
 }
@@ -91,9 +93,14 @@ export class HealthChecks {
     return [...this.#states.values()].every((state) => state.ready);
   }
 
-  /** Returns the handlers for the liveness and readiness paths. */
+  get serving(): boolean {
+    return [...this.#states.values()].every((state) => state.serving ?? state.ready);
+  }
+
+  /** Returns the handlers by path. A configured path takes precedence over `/serving`. */
   routes(paths: { live_path: string; ready_path: string }): Record<string, HttpHandler> {
     return {
+      '/serving': () => this.#respond(this.serving, (state) => state.readyDetails),
       [paths.live_path]: () => this.#respond(this.live, (state) => state.liveDetails),
       [paths.ready_path]: () => this.#respond(this.ready, (state) => state.readyDetails),
     };

@@ -1,12 +1,16 @@
 import type { Clock } from '../../common/clock/clock.ts';
-import { hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { PeerIdentity } from '../../common/rpc/contract.ts';
 import type { Selector } from '../../common/spiffe/selector.ts';
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { Agent, AgentPruning } from '../datastore/datastore.ts';
 import type { AgentIndex } from '../cache/agent-index.ts';
-import { provenKey, type AgentSigner, type AgentSvid } from './attestation.ts';
+import type { DatastoreContact } from '../cache/datastore-contact.ts';
+import { isStorageError } from '../datastore/storage-error.ts';
+import { provenKey, type AgentSigner, type AgentSvid } from './agent-svid.ts';
+import { findRecordedSvid, standsFor } from './extension-rules.ts';
+import type { Extensions } from './extensions.ts';
 
 /** The part of the datastore that holds agents. */
 interface AgentRecords {
@@ -28,6 +32,8 @@ interface AgentsOptions {
   readonly store: AgentRecords;
   readonly index: AgentIndex;
   readonly signer: AgentSigner;
+  readonly extensions: Extensions;
+  readonly contact: Pick<DatastoreContact, 'healthyForMs' | 'writeFailure' | 'watchWrite'>;
   /** Detects outdated enrollments. Absent when there are no profiles. */
   readonly bindings?: { mustReattest(agent: Agent): boolean };
   readonly follower: { catchUp(): Promise<void> };
@@ -37,7 +43,8 @@ interface AgentsOptions {
 
 /**
  * Manages agents after attestation. An agent is active while it presents the last recorded
- * X509-SVID. A renewed SVID replaces that one on first use. A banned agent has neither.
+ * X509-SVID, or an extension of it. A renewed SVID replaces that one on first use. A banned
+ * agent has neither.
  */
 export class Agents {
   readonly #options: AgentsOptions;
@@ -52,20 +59,25 @@ export class Agents {
    * AGENT_MUST_REATTEST.
    */
   async authorize(svid: PeerIdentity): Promise<void> {
-    const { clock, index } = this.#options;
+    const { clock, contact } = this.#options;
     if (clock.now() > svid.notAfterMs) {
       throw refusal('AGENT_EXPIRED', svid.spiffeId, 'SVID is expired');
     }
-    const known = index.get(svid.spiffeId);
-    if (known?.serialNumber === svid.serialNumber && !this.#isOutdated(known)) return;
+    if (this.#isCachedAs('serialNumber', svid)) return;
+    // During an outage the cache is enough to accept a renewed X509-SVID. A later call records
+    // its use.
+    if (contact.writeFailure !== undefined && this.#isCachedAs('newSerialNumber', svid)) return;
     try {
       await this.#authorizeByStore(svid);
     } catch (error) {
-      // During an outage the cache is enough to accept a renewed X509-SVID. A later call records
-      // its use.
-      const isRenewed = known?.newSerialNumber === svid.serialNumber && !this.#isOutdated(known);
-      if (!isRenewed || !hasCode(error, 'STORAGE_UNAVAILABLE')) throw error;
+      if (!isStorageError(error) || !this.#isCachedAs('newSerialNumber', svid)) throw error;
     }
+  }
+
+  #isCachedAs(field: 'serialNumber' | 'newSerialNumber', svid: PeerIdentity): boolean {
+    const agent = this.#options.index.get(svid.spiffeId);
+    if (agent === undefined) return false;
+    return standsFor(svid.serialNumber, agent[field]) && !this.#isOutdated(agent);
   }
 
   /**
@@ -77,8 +89,8 @@ export class Agents {
     if (agent === undefined) throw refusal('AGENT_NOT_ATTESTED', svid.spiffeId, 'is not attested');
     if (agent.serialNumber === '') throw refusal('AGENT_BANNED', svid.spiffeId, 'is banned');
     if (this.#isOutdated(agent)) await this.#refuseOutdated(agent);
-    if (agent.serialNumber === svid.serialNumber) return;
-    if (agent.newSerialNumber === svid.serialNumber && (await this.#promote(svid))) return;
+    if (standsFor(svid.serialNumber, agent.serialNumber)) return;
+    if (standsFor(svid.serialNumber, agent.newSerialNumber) && (await this.#promote(agent))) return;
     throw refusal(
       'AGENT_NOT_ACTIVE',
       svid.spiffeId,
@@ -92,7 +104,20 @@ export class Agents {
   }
 
   /** Signs a new X509-SVID; the old one works until the new one is first used. `csrDer` may be missing. */
-  async renew(id: SpiffeId, csrDer: Uint8Array | undefined): Promise<AgentSvid> {
+  renew(caller: PeerIdentity, csrDer: Uint8Array | undefined): Promise<AgentSvid> {
+    return this.#options.extensions.recordOrExtend({
+      agentId: caller.spiffeId,
+      csrDer,
+      record: () => this.#recordRenewal(caller, csrDer),
+      findBasis: (agent) =>
+        agent.canReattest ? undefined : findRecordedSvid(agent, caller.serialNumber),
+    });
+  }
+
+  async #recordRenewal(
+    { spiffeId: id, serialNumber }: PeerIdentity,
+    csrDer: Uint8Array | undefined,
+  ): Promise<AgentSvid> {
     const { store, signer, clock, log, follower } = this.#options;
     const agent = await store.find(id);
     if (agent === undefined) throw notFound();
@@ -101,6 +126,8 @@ export class Agents {
     }
     if (csrDer === undefined) throw new SpiffeError('INVALID_ARGUMENT', 'params cannot be nil');
     if (csrDer.length === 0) throw new SpiffeError('INVALID_ARGUMENT', 'missing CSR');
+    // Otherwise this renewal would overwrite the caller's serial number, and a lost answer would lock the agent out.
+    if (standsFor(serialNumber, agent.newSerialNumber)) await this.#promote(agent);
     log.info('Renewing agent SVID', { agent_id: id });
     const svid = await signer.signAgentX509Svid(id, provenKey(csrDer));
     const recorded = await store.setRenewal(id, svid.serialNumber, svid.notAfterMs, clock.now());
@@ -140,10 +167,14 @@ export class Agents {
     readonly expiredForMs: number;
     readonly includeTofu: boolean;
     readonly limit: number;
+    readonly agentTtlMs: number;
+    readonly outageLimitMs: number;
   }): Promise<number> {
-    const { store, clock, log, follower } = this.#options;
-    const { expiredForMs, ...rest } = policy;
-    const options = { ...rest, expiredBeforeMs: clock.now() - expiredForMs };
+    const { store, clock, contact, log, follower } = this.#options;
+    const { expiredForMs, agentTtlMs, outageLimitMs, ...rest } = policy;
+    // Until the extensions of an outage have expired, an agent may outlive its recorded expiry.
+    const extendedMs = contact.healthyForMs < agentTtlMs ? outageLimitMs : 0;
+    const options = { ...rest, expiredBeforeMs: clock.now() - Math.max(expiredForMs, extendedMs) };
     const pruned = await store.prune(options, clock.now());
     for (const id of pruned) log.info('Pruned expired attested node', { spiffe_id: id });
     if (pruned.length > 0) await follower.catchUp();
@@ -165,12 +196,14 @@ export class Agents {
     );
   }
 
-  async #promote(svid: PeerIdentity): Promise<boolean> {
-    const { store, clock, follower } = this.#options;
-    const promoted = await store.promote(svid.spiffeId, svid.serialNumber, clock.now());
+  async #promote({ spiffeId, newSerialNumber }: Agent): Promise<boolean> {
+    const { store, clock, contact, follower } = this.#options;
+    const promoted = await contact.watchWrite(
+      store.promote(spiffeId, newSerialNumber, clock.now()),
+    );
     await follower.catchUp();
     // When two first uses race, the loser finds the SVID already promoted.
-    return promoted || (await store.find(svid.spiffeId))?.serialNumber === svid.serialNumber;
+    return promoted || (await store.find(spiffeId))?.serialNumber === newSerialNumber;
   }
 }
 

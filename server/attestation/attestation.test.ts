@@ -4,6 +4,7 @@ import type { ErrorCode } from '../../common/errors/codes.ts';
 import { hasCode, messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { silentLogger, type Logger } from '../../common/log/logger.ts';
 import { parseSpiffeId, type SpiffeId } from '../../common/spiffe/spiffe-id.ts';
+import { noMetrics } from '../../common/telemetry/metrics.ts';
 import { createCsr } from '../../common/x509/csr.ts';
 import { generateKeyPair } from '../../common/x509/keys.ts';
 import { FakeClock } from '../../testkit/fake-clock.ts';
@@ -12,8 +13,11 @@ import { noContact, zetaTest } from '../../testkit/database/registration.ts';
 import { joinToken } from '../plugins/NodeAttestor/join_token/join-token.ts';
 import { ChangeFollower } from '../cache/change-follower.ts';
 import { agentMirror, type AgentIndex } from '../cache/agent-index.ts';
+import { DatastoreContact } from '../cache/datastore-contact.ts';
+import type { AgentSvid } from './agent-svid.ts';
 import { Agents } from './agents.ts';
-import { Attestation, type AgentSvid } from './attestation.ts';
+import { Attestation } from './attestation.ts';
+import { Extensions } from './extensions.ts';
 import { hashJoinToken, joinTokenAgentId } from './join-tokens.ts';
 import type { Enrolled, NodeAttestor } from './node-attestor.ts';
 
@@ -61,7 +65,12 @@ async function setUp(t: TestContext, log: Logger = silentLogger, options: Option
     },
   };
   const tokens = await joinToken.create({}, { trustDomain: zetaTest, clock, tokens: store.agents });
+  const contact = new DatastoreContact({ clock, log, metrics: noMetrics });
+  const shared = { index, contact, signer, clock, log };
+  const extensions = new Extensions({ ...shared, limitMs: 0, ttlMs: hourMs, metrics: noMetrics });
   const attestation = new Attestation({
+    extensions,
+    aliasesOf: () => new Set(),
     trustDomain: zetaTest,
     attestors: new Map([
       ['join_token', tokens],
@@ -97,7 +106,7 @@ async function setUp(t: TestContext, log: Logger = silentLogger, options: Option
     ...options,
   });
   const bindings = { isOutdated: false, mustReattest: () => bindings.isOutdated };
-  const agents = new Agents({ store: store.agents, index, signer, bindings, follower, clock, log });
+  const agents = new Agents({ ...shared, store: store.agents, bindings, extensions, follower });
   return { clock, store, index, signer, bindings, attestation, agents };
 }
 
@@ -107,6 +116,8 @@ const keyPair = await generateKeyPair('ec-p256');
 const csrDer = createCsr(keyPair);
 const noChallenge = () => Promise.reject(new Error('no challenge expected'));
 const signal = new AbortController().signal;
+
+const callerOf = (spiffeId: SpiffeId) => ({ spiffeId, serialNumber: '1', notAfterMs: Infinity });
 
 function attest({ attestation }: SetUp, more: { payload?: string; csrDer?: Uint8Array } = {}) {
   const payload = Buffer.from(more.payload ?? token);
@@ -296,7 +307,11 @@ test('Agents.renew returns no SVID to an agent that is evicted while it is signe
   await addToken(context);
   await attest(context);
   context.signer.whileSigning = () => context.agents.evict(agentId);
-  await rejectsWith(context.agents.renew(agentId, csrDer), 'NOT_FOUND', 'agent not found');
+  await rejectsWith(
+    context.agents.renew(callerOf(agentId), csrDer),
+    'NOT_FOUND',
+    'agent not found',
+  );
 });
 
 test('Agents.authorize accepts only the current and the renewed SVID while the datastore is unreachable', async (t) => {
@@ -304,7 +319,7 @@ test('Agents.authorize accepts only the current and the renewed SVID while the d
   const { agents, store } = context;
   await addToken(context);
   const first = (await attest(context)).svid;
-  const second = await agents.renew(agentId, csrDer);
+  const second = await agents.renew(callerOf(agentId), csrDer);
   store.agents.find = () => Promise.reject(new SpiffeError('STORAGE_UNAVAILABLE', 'refused'));
   await agents.authorize(first);
   await agents.authorize(second);
@@ -318,7 +333,7 @@ test('Agents.authorize rejects a renewed SVID when another server has just banne
   const { agents, clock, store } = context;
   await addToken(context);
   await attest(context);
-  const second = await agents.renew(agentId, csrDer);
+  const second = await agents.renew(callerOf(agentId), csrDer);
   const promote = store.agents.promote.bind(store.agents);
   store.agents.promote = async (...args) => {
     await store.agents.ban(agentId, clock.now());
@@ -332,7 +347,7 @@ test('Agents.authorize rejects an outdated enrollment, also while the datastore 
   const { agents, bindings, store } = context;
   await addToken(context);
   const first = (await attest(context)).svid;
-  const second = await agents.renew(agentId, csrDer);
+  const second = await agents.renew(callerOf(agentId), csrDer);
   bindings.isOutdated = true;
   await assert.rejects(agents.authorize(first), { code: 'AGENT_MUST_REATTEST' });
   store.agents.find = () => Promise.reject(new SpiffeError('STORAGE_UNAVAILABLE', 'refused'));
@@ -368,7 +383,7 @@ test('Agents.authorize promotes a renewed SVID on first use, and then rejects th
   const { agents } = context;
   await addToken(context);
   const first = (await attest(context)).svid;
-  const second = await agents.renew(agentId, csrDer);
+  const second = await agents.renew(callerOf(agentId), csrDer);
   await agents.authorize(first);
   await agents.authorize(second);
   await rejectsWith(
@@ -383,7 +398,7 @@ test('Agents.authorize accepts two concurrent first uses of a renewed SVID', asy
   const context = await setUp(t);
   await addToken(context);
   await attest(context);
-  const second = await context.agents.renew(agentId, csrDer);
+  const second = await context.agents.renew(callerOf(agentId), csrDer);
   await Promise.all([context.agents.authorize(second), context.agents.authorize(second)]);
 });
 
@@ -415,7 +430,7 @@ test('Agents.renew rejects an agent that can re-attest', async (t) => {
   const answer = () => Promise.resolve(Buffer.from('x'));
   await attestation.attest({ type: 'pop', payload: csrDer, csrDer }, answer, signal);
   await rejectsWith(
-    agents.renew(popId, csrDer),
+    agents.renew(callerOf(popId), csrDer),
     'AGENT_MUST_REATTEST',
     'agent must reattest instead of renew',
   );
@@ -425,7 +440,7 @@ test('Agents rejects evict, ban, renew and postVersion for an unknown agent', as
   const { agents } = await setUp(t);
   await rejectsWith(agents.evict(agentId), 'NOT_FOUND', 'agent not found');
   await rejectsWith(agents.ban(agentId), 'NOT_FOUND', 'agent not found');
-  await rejectsWith(agents.renew(agentId, csrDer), 'NOT_FOUND', 'agent not found');
+  await rejectsWith(agents.renew(callerOf(agentId), csrDer), 'NOT_FOUND', 'agent not found');
   await rejectsWith(agents.postVersion(agentId, '1'), 'NOT_FOUND', 'agent not found');
   await rejectsWith(
     agents.postVersion(agentId, 'x'.repeat(256)),
@@ -440,8 +455,8 @@ test('Agents.prune deletes an expired agent that cannot re-attest only with incl
   await addToken(context);
   await attest(context);
   await clock.advance(2 * hourMs);
-  assert.equal(await agents.prune({ expiredForMs: 2 * hourMs, limit: 10, includeTofu: true }), 0);
-  const policy = { expiredForMs: hourMs / 2, limit: 10 };
+  const policy = { expiredForMs: hourMs / 2, limit: 10, agentTtlMs: hourMs, outageLimitMs: 0 };
+  assert.equal(await agents.prune({ ...policy, expiredForMs: 2 * hourMs, includeTofu: true }), 0);
   assert.equal(await agents.prune({ ...policy, includeTofu: false }), 0);
   assert.equal(await agents.prune({ ...policy, includeTofu: true }), 1);
   assert.equal(index.size, 0);

@@ -4,16 +4,18 @@
 // never admitted.
 
 import type { Clock } from '../../common/clock/clock.ts';
-import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { boundedLog } from '../../common/log/bounded-log.ts';
 import type { LogFields, Logger } from '../../common/log/logger.ts';
-import { canonicalSelectors } from '../../common/spiffe/selector.ts';
+import { canonicalSelectors, type Selector } from '../../common/spiffe/selector.ts';
 import { pathOf, serverIdOf, trustDomainOf, type SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
-import { parseCsr } from '../../common/x509/csr.ts';
-import type { AttestationRecord, AttestOutcome, TokenHash } from '../datastore/datastore.ts';
+import type { Agent, AttestationRecord, AttestOutcome, TokenHash } from '../datastore/datastore.ts';
 import type { BootstrapUse } from '../datastore/token-store.ts';
+import { provenKey, type AgentSigner, type AgentSvid } from './agent-svid.ts';
 import { EnrollmentRefusal } from './enrollment-refusal.ts';
+import { isRepetition } from './extension-rules.ts';
+import type { Extensions } from './extensions.ts';
 import type {
   Challenge,
   Enrolled,
@@ -21,19 +23,6 @@ import type {
   NodeAttestation,
   NodeAttestor,
 } from './node-attestor.ts';
-
-export interface AgentSvid {
-  readonly spiffeId: SpiffeId;
-  /** Leaf first. */
-  readonly chainDer: readonly Uint8Array[];
-  readonly notAfterMs: number;
-  readonly serialNumber: string;
-}
-
-/** Signs an agent's X509-SVID. Implemented by server/ca. */
-export interface AgentSigner {
-  signAgentX509Svid(spiffeId: SpiffeId, publicKeyDer: Uint8Array): Promise<AgentSvid>;
-}
 
 interface AttestationStore {
   find(id: SpiffeId): Promise<{ readonly serialNumber: string } | undefined>;
@@ -71,6 +60,9 @@ interface AttestationOptions {
   readonly attestors: ReadonlyMap<string, NodeAttestor>;
   readonly store: AttestationStore;
   readonly signer: AgentSigner;
+  readonly extensions: Extensions;
+  /** Returns the IDs of the node aliases that an agent with these selectors has. */
+  readonly aliasesOf: (agentId: SpiffeId, selectors: readonly Selector[]) => ReadonlySet<string>;
   readonly follower: { catchUp(): Promise<void> };
   readonly clock: Clock;
   readonly log: Logger;
@@ -133,12 +125,18 @@ export class Attestation {
     this.#checkAgentId(agentId, type);
     const admission = this.#options.gate?.admit(type, attestation);
     const enrolled = admission?.enrolled;
-    const svid = await this.#admit(type, attestation, csrDer, enrolled).catch((error: unknown) => {
-      if (enrolled !== undefined) this.#options.gate?.notAdmitted(enrolled, error);
-      throw error;
-    });
+    const svid = await this.#options.extensions
+      .recordOrExtend({
+        agentId,
+        csrDer,
+        record: () => this.#admit(type, attestation, csrDer, enrolled),
+        findBasis: (agent) => (this.#isUnchanged(agent, type, attestation) ? agent : undefined),
+      })
+      .catch((error: unknown) => {
+        if (enrolled !== undefined) this.#options.gate?.notAdmitted(enrolled, error);
+        throw error;
+      });
     admission?.recorded();
-    await this.#options.follower.catchUp();
     this.#options.log.info('Agent attestation request completed', {
       attestor: type,
       agent_id: agentId,
@@ -159,7 +157,19 @@ export class Attestation {
     if (known !== undefined && attestation.isFirstUseOnly) throw attestedBefore(agentId);
     const svid = await this.#options.signer.signAgentX509Svid(agentId, provenKey(csrDer));
     await this.#record(type, attestation, svid, enrolled);
+    await this.#options.follower.catchUp();
     return svid;
+  }
+
+  /**
+   * An extended agent keeps its recorded selectors. They may differ from the proven ones, as for a replaced pod, but
+   * must not entitle it to more.
+   */
+  #isUnchanged(agent: Agent, type: string, attestation: NodeAttestation): boolean {
+    if (!isRepetition(agent, type, attestation)) return false;
+    const { aliasesOf } = this.#options;
+    const proven = aliasesOf(agent.spiffeId, this.#selectorsOf(attestation));
+    return aliasesOf(agent.spiffeId, agent.selectors).isSubsetOf(proven);
   }
 
   #attestorFor(type: string): NodeAttestor {
@@ -241,17 +251,6 @@ export function unknownToken(): SpiffeError {
 
 export function expiredToken(): SpiffeError {
   return new SpiffeError('JOIN_TOKEN_INVALID', 'join token expired');
-}
-
-/** Verifies a CSR's signature and returns its public key. Throws CSR_INVALID. */
-export function provenKey(csrDer: Uint8Array): Uint8Array {
-  try {
-    const csr = parseCsr(csrDer);
-    csr.verifySignature();
-    return csr.publicKeyDer;
-  } catch (cause) {
-    throw new SpiffeError('CSR_INVALID', `failed to parse CSR: ${messageOf(cause)}`, { cause });
-  }
 }
 
 /** Reasons to reject a token, other than expiry. The node gets the same error for all of them. */

@@ -1,5 +1,5 @@
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
-import type { Call } from '../../common/rpc/contract.ts';
+import type { Call, PeerIdentity } from '../../common/rpc/contract.ts';
 import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 
 /**
@@ -7,8 +7,11 @@ import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
  * none.
  */
 export function callerIdOf(call: Call): SpiffeId {
-  if (call.peer.kind === 'remote' && call.peer.identity !== undefined) {
-    return call.peer.identity.spiffeId;
-  }
+  return callerOf(call).spiffeId;
+}
+
+/** Like `callerIdOf`, with the serial number and expiry of the caller's X509-SVID. */
+export function callerOf({ peer }: Call): PeerIdentity {
+  if (peer.kind === 'remote' && peer.identity !== undefined) return peer.identity;
   throw new SpiffeError('INTERNAL', 'caller ID missing from request context');
 }

@@ -16,13 +16,14 @@ import { subjectKeyIdOf } from '../../common/x509/key-identifier.ts';
 import type { KeyType } from '../../common/x509/keys.ts';
 import type { DistinguishedName } from '../../common/x509/name.ts';
 import type { JwtKeyAuthority, X509CaAuthority } from './authority.ts';
-import { withoutExpired, type BundleRows } from './bundle-store.ts';
+import { createBundlePruning } from './bundle-pruning.ts';
+import type { BundleRows } from './bundle-store.ts';
 import type { CredentialComposer } from './credential-composer.ts';
 import { Journal, type AuthorityKind, type JournalRows } from './journal.ts';
 import { jwtKind, withKeys, type PublishUpstream } from './jwt-kind.ts';
+import { createKeyCheck, type KeyCheck } from './key-check.ts';
 import { spireProfile, type CertificateProfile } from './profile.ts';
 import { Rotation, type RotationHost } from './rotation.ts';
-import { bundleGraceMs } from './schedule.ts';
 import { confirmTurn, inTurn, type TurnLease } from './turns.ts';
 import type { UpstreamAuthority } from './upstream-authority.ts';
 import { RootAges, mergeUpstreamKeys, withAges } from './upstream-bundle.ts';
@@ -72,6 +73,7 @@ export class CaManager {
   readonly jwt: Rotation<JwtKeyAuthority>;
   /** Tracks changes to the CA's roots by the upstream, operators and other servers. */
   readonly roots: UpstreamRoots;
+  readonly checkKeys: KeyCheck;
   readonly #options: CaManagerOptions;
   readonly #journal: Journal;
   readonly #upstream: UpstreamClient | undefined;
@@ -79,11 +81,10 @@ export class CaManager {
   readonly #alarm: Alarm;
   readonly #rootAges = new RootAges();
   readonly #bundles: BundleRows;
+  readonly #pruneBundle: () => Promise<void>;
   #queue: Promise<unknown> = Promise.resolve();
   #failure: unknown;
-  #pruneAtMs = 0;
   #isRestored = false;
-  #signedAtMs = -Infinity;
 
   constructor(options: CaManagerOptions) {
     const { trustDomain, caTtlMs, caKeyType } = options;
@@ -104,6 +105,8 @@ export class CaManager {
     const publish: PublishUpstream = async (key) => this.#upstream?.publishJwtKey(key);
     this.jwt = new Rotation(jwtKind(options.jwtKeyType ?? caKeyType, caTtlMs, publish), host);
     this.roots = new UpstreamRoots({ ...options, bundles: this.#bundles, x509: this.x509 });
+    this.checkKeys = createKeyCheck(this, options.clock);
+    this.#pruneBundle = createBundlePruning(this.#bundles, options);
   }
 
   /** Whether an upstream authority signs this server's CA. */
@@ -243,24 +246,6 @@ export class CaManager {
     return this.#enqueue(() => this.#journal.touch(this.#options.clock.now()));
   }
 
-  /**
-   * Signs a test message with the key of each kind, unless that succeeded within `maxAgeMs`. Throws UNAVAILABLE if the
-   * server cannot sign.
-   */
-  async checkKeys(maxAgeMs = 0): Promise<void> {
-    const { clock } = this.#options;
-    const ca = this.x509.earlySigner();
-    if (ca === undefined || ca.notAfterMs <= clock.now()) {
-      throw new SpiffeError('UNAVAILABLE', 'the server has no valid X.509 authority');
-    }
-    if (clock.monotonic() - this.#signedAtMs < maxAgeMs) return;
-    this.#signedAtMs = -Infinity;
-    const message = Buffer.from('sigil-server health check');
-    await ca.key.sign(message);
-    await this.jwt.earlySigner()?.key.sign(message);
-    this.#signedAtMs = clock.monotonic();
-  }
-
   /** Why the last rotation failed; undefined as soon as one succeeded. For the health check. */
   get failure(): unknown {
     return this.#failure;
@@ -342,25 +327,6 @@ export class CaManager {
     const change = (bundle: Bundle) => mergeUpstreamKeys(bundle, keys);
     const bundle = await this.#bundles.change(trustDomain, change, clock.now());
     if (this.#hasJwt) await this.jwt.review(bundle);
-  }
-
-  async #pruneBundle(): Promise<void> {
-    const { clock, trustDomain, caTtlMs, log } = this.#options;
-    const now = clock.now();
-    if (now < this.#pruneAtMs) return;
-    const graceMs = bundleGraceMs(caTtlMs);
-    let before = 0;
-    const after = await this.#bundles.change(
-      trustDomain,
-      (bundle) => {
-        before = bundle.x509Authorities.length + bundle.jwtAuthorities.length;
-        return withoutExpired(bundle, now - graceMs);
-      },
-      now,
-    );
-    this.#pruneAtMs = now + graceMs / 4;
-    const count = before - after.x509Authorities.length - after.jwtAuthorities.length;
-    if (count > 0) log.info('Pruned expired authorities from the bundle', { count });
   }
 
   #requireActive(kind: AuthorityKind): void {

@@ -41,6 +41,8 @@ export interface CaRequest {
 }
 
 export interface SvidRequest {
+  /** Random by default. */
+  readonly serialNumber?: Uint8Array;
   readonly spiffeId: SpiffeId;
   readonly publicKeyDer: Uint8Array;
   readonly ttlMs: number;
@@ -135,7 +137,7 @@ export function svidTemplate(
 ): CertificateTemplate {
   const dnsNames = request.dnsNames ?? [];
   return {
-    serialNumber: randomSerialNumber(),
+    serialNumber: request.serialNumber ?? randomSerialNumber(),
     issuerDer: issuer.subjectDer,
     subjectDer: request.subjectDer ?? svidSubject(dnsNames[0]),
     ...validity(profile, issuer, request.ttlMs, nowMs),

@@ -42,6 +42,17 @@ export class Rotation<T extends Authority> {
     return this.#current;
   }
 
+  /**
+   * The prepared authority once its activation is due, otherwise `current`. The schedule alone decides, so an authority
+   * takes over also while the journal cannot be written, and on all servers that share it.
+   */
+  get effective(): T | undefined {
+    const next = this.#next;
+    if (next === undefined || !this.#isActivationDue(this.#host.clock.now())) return this.#current;
+    const active = withStatus(next, 'active');
+    return this.#maySign(active) ? active : this.#current;
+  }
+
   get next(): T | undefined {
     return this.#next;
   }
@@ -282,7 +293,7 @@ export class Rotation<T extends Authority> {
   }
 
   #findSigner(): T | undefined {
-    return [this.#current, this.#next].find((authority) => this.#maySign(authority));
+    return [this.effective, this.#next].find((authority) => this.#maySign(authority));
   }
 
   #maySign(authority: T | undefined): authority is T {

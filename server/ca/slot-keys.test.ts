@@ -112,3 +112,27 @@ test('CaManager.checkKeys fails while a key does not sign, and after the CA has 
   clock.jump(24 * hourMs);
   await assert.rejects(manager.checkKeys(), /no valid X.509 authority/);
 });
+
+test('prepared authorities take over on schedule while the datastore fails, and are recorded afterwards', async () => {
+  const { clock, start, store } = setUp();
+  const manager = await start();
+  const signersOf = ({ x509, jwt }: CaManager) =>
+    [x509, jwt].map((one) => one.signer().authorityId);
+  const first = signersOf(manager);
+  await clock.advance(12 * hourMs);
+  await manager.rotate();
+  const prepared = [manager.x509.next?.authorityId, manager.jwt.next?.authorityId];
+  store.failure = new Error('database is not reachable');
+  await clock.advance(7 * hourMs);
+  assert.deepEqual(signersOf(manager), first);
+  for (const hours of [1, 15]) {
+    await clock.advance(hours * hourMs);
+    await assert.rejects(manager.rotate(), /not reachable/);
+    assert.deepEqual(signersOf(manager), prepared);
+    await manager.checkKeys();
+  }
+  store.failure = undefined;
+  await manager.rotate();
+  assert.deepEqual([manager.x509.current?.authorityId, manager.jwt.current?.authorityId], prepared);
+  assert.deepEqual(signersOf(await start()), prepared);
+});

@@ -1,10 +1,11 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Clock } from '../../common/clock/clock.ts';
-import { hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { Counter } from '../../common/telemetry/metrics.ts';
 import { maxPageSize } from '../datastore/page-tokens.ts';
 import type { Page, PageRequest } from '../datastore/records.ts';
+import { isStorageError } from '../datastore/storage-error.ts';
 
 /** The operator reads for one kind of stored record. */
 export interface Reads<Key, T, Filter> {
@@ -112,7 +113,7 @@ export class FallbackReads<Key, T, Filter> implements Reads<Key, T, Filter> {
         this.#recovered();
         return answer;
       } catch (error) {
-        if (!isOutage(error) || !follower.isConsistent) throw error;
+        if (!isStorageError(error) || !follower.isConsistent) throw error;
       }
     }
     this.#recordFallback();
@@ -196,10 +197,6 @@ function tokenOf({ revision, at }: Position): string {
 function positionOf(token: string): Position | undefined {
   const [, revision, at] = /^memory:(\d{1,15}):(\d{1,15})$/.exec(token) ?? [];
   return revision === undefined ? undefined : { revision: Number(revision), at: Number(at) };
-}
-
-function isOutage(error: unknown): boolean {
-  return hasCode(error, 'STORAGE_UNAVAILABLE') || hasCode(error, 'STORAGE_FAILED');
 }
 
 const sliceMs = 5;

@@ -135,6 +135,7 @@ test('serverChecks reports not ready with the reason, but live, during an outage
     checkKeys: () => Promise.reject(new Error('sealed')),
     rotationFailure: () => new Error('disk full'),
     datastoreFailure: () => undefined,
+    writeFailure: () => undefined,
     pingDatastore: () => Promise.reject(new Error('locked')),
     clock: new FakeClock(),
   });
@@ -147,8 +148,8 @@ test('serverChecks reports not ready with the reason, but live, during an outage
   assert.deepEqual(states, {
     server: broken('bundle not found'),
     'server.ca': { ...broken('sealed'), ready: true },
-    'server.ca.rotator': broken('disk full'),
-    'catalog.datastore': broken('locked'),
+    'server.ca.rotator': { ...broken('disk full'), serving: true },
+    'catalog.datastore': { ...broken('locked'), serving: true },
   });
 });
 
@@ -159,12 +160,14 @@ test('serverChecks reports a known outage without pinging the database', async (
     checkKeys: () => Promise.resolve(),
     rotationFailure: () => undefined,
     datastoreFailure: () => 'database is not reachable',
+    writeFailure: () => undefined,
     pingDatastore: () => Promise.reject(new Error('was asked')),
     clock: new FakeClock(),
   });
   assert.deepEqual(await checks['catalog.datastore']?.(), {
     live: true,
     ready: false,
+    serving: true,
     readyDetails: { err: 'database is not reachable' },
   });
 });
@@ -194,6 +197,7 @@ test('serverChecks reports not ready after 3 s when the database hangs', async (
     checkKeys: () => Promise.resolve(),
     rotationFailure: () => undefined,
     datastoreFailure: () => undefined,
+    writeFailure: () => undefined,
     pingDatastore: () => new Promise(() => undefined),
     clock,
   });
@@ -202,6 +206,7 @@ test('serverChecks reports not ready after 3 s when the database hangs', async (
   assert.deepEqual(await state, {
     live: true,
     ready: false,
+    serving: true,
     readyDetails: { err: 'database does not answer' },
   });
 });

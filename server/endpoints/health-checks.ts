@@ -13,27 +13,36 @@ interface ServerHealth {
   readonly rotationFailure: () => unknown;
   /** Why the last poll of the datastore failed. */
   readonly datastoreFailure: () => string | undefined;
+  /** Why the datastore cannot be written. */
+  readonly writeFailure: () => string | undefined;
   readonly pingDatastore: () => Promise<unknown>;
   readonly clock: Clock;
 }
 
 /**
  * Returns the health checks, under SPIRE's names. Unlike in SPIRE, a database outage or a failed
- * rotation makes the server not ready but leaves it live, because a restart would fix neither.
+ * rotation makes the server not ready but leaves it live, because a restart would fix neither. It also
+ * stays serving, because all servers share such a failure, and agents would be left with none.
  */
 export function serverChecks(
   health: ServerHealth,
 ): Readonly<Record<string, () => Promise<CheckState>>> {
+  const checkRotation = check(() => {
+    const failure = health.rotationFailure();
+    if (failure !== undefined) throw new Error(messageOf(failure));
+  });
   return {
     server: check(() => {
       if (!health.hasBundle()) throw new Error('bundle not found');
     }),
     'server.ca': () => checkCa(health),
-    'server.ca.rotator': check(() => {
-      const failure = health.rotationFailure();
-      if (failure !== undefined) throw new Error(messageOf(failure));
-    }),
-    'catalog.datastore': check(() => checkDatastore(health)),
+    'server.ca.rotator': async () => ({ ...(await checkRotation()), serving: true }),
+    'catalog.datastore': async () => {
+      const state = { ...(await check(() => checkDatastore(health))()), serving: true };
+      const failure = health.writeFailure();
+      if (failure === undefined) return state;
+      return { ...state, readyDetails: { ...state.readyDetails, write_err: failure } };
+    },
   };
 }
 

@@ -4,12 +4,13 @@
 // and the details go to the log.
 import { createHash } from 'node:crypto';
 import type { Clock } from '../../common/clock/clock.ts';
-import { hasCode, hasCodeWithin, SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { ApiServer } from '../../common/kube/api-server.ts';
 import type { LogFields, Logger } from '../../common/log/logger.ts';
 import type { Metrics } from '../../common/telemetry/metrics.ts';
 import type { Enrolled } from '../attestation/node-attestor.ts';
 import type { Agent, AttestOutcome } from '../datastore/datastore.ts';
+import { isStorageError } from '../datastore/storage-error.ts';
 import type { ProfileIndex } from '../cache/profile-index.ts';
 import { apiServerFinding } from './api-server.ts';
 import { AudienceProbe } from './audience-probe.ts';
@@ -303,10 +304,6 @@ function keyOf(cluster: string, token: string, profile: EnrollmentProfile): stri
   const hash = createHash('sha256').update(token).digest('base64');
   const { name, version, digests } = profile;
   return `${cluster} ${name} ${version} ${digests.map(digestText).join(',')} ${hash}`;
-}
-
-function isStorageError(error: unknown): boolean {
-  return hasCodeWithin(error, 'STORAGE_UNAVAILABLE', 'STORAGE_FAILED');
 }
 
 /** The probe is shared, so one agent's disconnect must not abort it. The call has its own timeout. */

@@ -1,4 +1,6 @@
-import type { Agent } from '../datastore/datastore.ts';
+import type { AgentIndex } from '../cache/agent-index.ts';
+import type { Agent, EnrollmentStore } from '../datastore/datastore.ts';
+import { isStorageError } from '../datastore/storage-error.ts';
 import { find, podPath } from './cluster-reader.ts';
 import type { ReviewerCalls } from './clusters.ts';
 import { podFacts } from './kube-facts.ts';
@@ -17,6 +19,34 @@ export async function findActive(
     if (enrollment !== undefined && (await isActive(api, enrollment, signal))) return enrollment;
   }
   return undefined;
+}
+
+type NodeHolders = Pick<EnrollmentStore, 'findOnNode'>;
+
+/** Finds a node's agents in the cache during an outage, when an extension may outlive its record by `limitMs`. */
+export function withCachedHolders(
+  store: NodeHolders,
+  agents: AgentIndex,
+  contact: { readonly writeFailure: string | undefined },
+  limitMs: number,
+): NodeHolders {
+  if (limitMs === 0) return store;
+  return {
+    async findOnNode(cluster, nodeUid, nowMs) {
+      try {
+        if (contact.writeFailure === undefined)
+          return await store.findOnNode(cluster, nodeUid, nowMs);
+      } catch (error) {
+        if (!isStorageError(error)) throw error;
+      }
+      const isHolder = ({ enrollment, serialNumber, expiresAtMs }: Agent) =>
+        enrollment?.cluster === cluster &&
+        enrollment.nodeUid === nodeUid &&
+        serialNumber !== '' &&
+        expiresAtMs + limitMs > nowMs;
+      return [...agents.values().filter(isHolder)];
+    },
+  };
 }
 
 async function isActive(

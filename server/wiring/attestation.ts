@@ -1,8 +1,9 @@
 import type { FindClusterAccess } from '../../common/kube/cluster-access.ts';
-import type { SpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import { agentApi } from '../api/agent/agent-api.ts';
+import type { AgentSigner } from '../attestation/agent-svid.ts';
 import { Agents } from '../attestation/agents.ts';
 import { Attestation } from '../attestation/attestation.ts';
+import { Extensions } from '../attestation/extensions.ts';
 import { JoinTokenIssuer } from '../attestation/join-token-issuer.ts';
 import type { ServerConfig } from '../config.ts';
 import type { ServerContext } from '../context.ts';
@@ -32,7 +33,7 @@ export async function startAttestation(
 ): Promise<AttestationFeature> {
   const { audit, clock, config, env, log, metrics, pluginHost, plugins } = context;
   const { agentSpiffeIdAsSelector, agentTtlMs: ttlMs, trustDomain } = config;
-  const { bindings, bundles, follower, reads, store } = cache;
+  const { bindings, bundles, contact, entries, follower, reads, store } = cache;
   const { gate } = enrollment;
   const reviewerFiles = new ReviewerFiles(clock);
   const clusterAccess = new Map<string, FindClusterAccess>();
@@ -51,13 +52,23 @@ export async function startAttestation(
   });
   await enrollment.checkClusters();
 
-  const signer = {
-    signAgentX509Svid: (spiffeId: SpiffeId, publicKeyDer: Uint8Array) =>
-      authority.signer.signAgentX509Svid({ spiffeId, publicKeyDer, ttlMs }),
+  const signer: AgentSigner = {
+    signAgentX509Svid: (spiffeId, publicKeyDer, extension) =>
+      authority.signer.signAgentX509Svid({ spiffeId, publicKeyDer, ttlMs, ...extension }),
   };
   const shared = { trustDomain, store: store.agents, follower, signer, clock, log };
-  const agents = new Agents({ ...shared, index: cache.agents, bindings });
-  const attestation = new Attestation({ ...shared, attestors, agentSpiffeIdAsSelector, gate });
+  const cached = { ...shared, index: cache.agents, contact };
+  const extensions = new Extensions({ ...cached, limitMs: config.outageLimitMs, ttlMs, metrics });
+  const agents = new Agents({ ...cached, bindings, extensions });
+  const attestation = new Attestation({
+    ...shared,
+    attestors,
+    agentSpiffeIdAsSelector,
+    gate,
+    extensions,
+    aliasesOf: (agentId, selectors) =>
+      new Set(entries.walk(agentId, selectors).aliases.map(({ id }) => id)),
+  });
   const joinTokens = new JoinTokenIssuer({ ...shared, peppered: tokens?.bootstrap });
   return {
     agents,
@@ -74,16 +85,17 @@ export async function startAttestation(
     }),
     pruning: [
       { name: 'join tokens', everyMs: defaultPruningMs, run: () => joinTokens.prune() },
-      ...expiredAgents(config.agentPruning, agents),
+      ...expiredAgents(config, agents),
     ],
   };
 }
 
 function expiredAgents(
-  { expiredForMs, includeTofu, batchSize: limit }: ServerConfig['agentPruning'],
+  { agentPruning, agentTtlMs, outageLimitMs }: ServerConfig,
   agents: Agents,
 ): readonly PruningTask[] {
+  const { expiredForMs, includeTofu, batchSize: limit } = agentPruning;
   if (expiredForMs === undefined) return [];
-  const run = () => agents.prune({ expiredForMs, includeTofu, limit });
+  const run = () => agents.prune({ expiredForMs, includeTofu, limit, agentTtlMs, outageLimitMs });
   return [{ name: 'agents', everyMs: 3_600_000, run }];
 }

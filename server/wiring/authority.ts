@@ -100,7 +100,7 @@ async function startCa(
   await ca.start(ending === undefined ? signal : AbortSignal.any([signal, ending]));
   await follower.catchUp();
   ca.run(signal);
-  const active = (kind: 'x509' | 'jwt') => ca[kind].current;
+  const active = (kind: 'x509' | 'jwt') => ca[kind].effective;
   const isFailing = () => ca.failure !== undefined;
   watchAuthorityExpiry({ active, isFailing, clock, log, metrics }, signal);
   return ca;

@@ -1,3 +1,4 @@
+import { repeat } from '../../common/lifecycle/repeat.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { FederationRelationship } from '../../common/spiffe/federation-relationship.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
@@ -47,6 +48,7 @@ export async function openCache(context: ServerContext): Promise<ServerCache> {
   const { clock, hostLinks, lifecycle, metrics } = context;
   const { changePollMs, changesKeptMs, trustDomain } = context.config;
   const log = context.log.child({ subsystem_name: 'datastore' });
+  const contact = new DatastoreContact({ clock, log, metrics });
   const store = await openDatastore(context);
   const entries = new EntryIndex(trustDomain);
   const agents: AgentIndex = new Map();
@@ -76,7 +78,6 @@ export async function openCache(context: ServerContext): Promise<ServerCache> {
     watches.entryObserver.read(undefined);
   });
   const bundleMirror = notifying(trustDomainMirror(bundles, store.bundles), notifyListeners);
-  const contact = new DatastoreContact({ clock, log, metrics });
   const follower = new ChangeFollower({
     changes: store.changes,
     mirrors: {
@@ -93,6 +94,7 @@ export async function openCache(context: ServerContext): Promise<ServerCache> {
     contact,
   });
   await follower.start(lifecycle.signal);
+  contact.answered();
   hostLinks.hasAgent = async (id) => (await store.agents.find(id)) !== undefined;
   const mirrored = { store, entries, agents, bundles, relationships, follower, contact };
   const pruneChanges = () => store.changes.prune(clock.now() - changesKeptMs);
@@ -106,6 +108,10 @@ export async function openCache(context: ServerContext): Promise<ServerCache> {
     watches,
     reads: operatorReads(mirrored, { clock, log, metrics }),
     pruning: [{ name: 'changes', everyMs: changesKeptMs / 2, run: pruneChanges }],
-    onServing: () => forgetOrigin(store),
+    onServing() {
+      const probing = { clock, everyMs: changePollMs, signal: lifecycle.signal };
+      void repeat(probing, () => contact.probe(store.leases));
+      return forgetOrigin(store);
+    },
   };
 }

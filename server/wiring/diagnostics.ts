@@ -46,6 +46,7 @@ export function healthChecks(
     checkKeys: () => ca.checkKeys(30_000),
     rotationFailure: () => ca.failure,
     datastoreFailure: () => contact.failure,
+    writeFailure: () => contact.writeFailure,
     pingDatastore: () => store.changes.revision(),
     clock,
   });

@@ -4,6 +4,7 @@ import { warnOfUnboundServers } from '../enrollment/api-server.ts';
 import { checkAudiences } from '../enrollment/audience-separation.ts';
 import { DriftWatch } from '../enrollment/drift-watch.ts';
 import { EnrollmentGate } from '../enrollment/gate.ts';
+import { withCachedHolders } from '../enrollment/node-holders.ts';
 import { Profiles } from '../enrollment/profiles.ts';
 import type { ServerCache } from './cache.ts';
 import { defaultPruningMs } from './pruning.ts';
@@ -21,16 +22,17 @@ export interface EnrollmentFeature extends Feature {
 /** Starts enrollment profiles, which decide the pods and tokens that may become agents. */
 export function startEnrollment(
   context: ServerContext,
-  { agents, clusters, follower, profiles, store }: ServerCache,
+  { agents, clusters, contact, follower, profiles, store }: ServerCache,
 ): EnrollmentFeature {
   const { audit, clock, config, lifecycle, metrics } = context;
   const { allowJoinTokens, apiAudiences, driftIntervalMs, refusalsPerSecond } = config.enrollment;
   const log = context.log.child({ subsystem_name: 'enrollment' });
   const shared = { profiles, clusters, store: store.enrollment, clock, log, metrics };
   const drift = new DriftWatch({ ...shared, agents });
+  const holders = withCachedHolders(store.enrollment, agents, contact, config.outageLimitMs);
   const pruneUses = () => store.enrollment.pruneUses(clock.now());
   return {
-    gate: new EnrollmentGate({ ...shared, allowJoinTokens, refusalsPerSecond }),
+    gate: new EnrollmentGate({ ...shared, store: holders, allowJoinTokens, refusalsPerSecond }),
     async checkClusters() {
       warnOfUnboundServers(profiles, clusters, log);
       await checkAudiences({ profiles, clusters, ...config.enrollment, clock, log });

@@ -5,16 +5,16 @@
 
 import type { Clock } from '../../../common/clock/clock.ts';
 import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
-import type { ServedMethod } from '../../../common/rpc/contract.ts';
+import type { PeerIdentity, ServedMethod } from '../../../common/rpc/contract.ts';
 import { serveStream, serveUnary } from '../../../common/rpc/serve.ts';
 import { agentService } from '../../../common/rpc/services/agent.ts';
 import type { SpiffeId } from '../../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../../common/spiffe/trust-domain.ts';
 import type { spire } from '../../../proto/gen/spire-api.js';
-import type { AgentSvid } from '../../attestation/attestation.ts';
+import type { AgentSvid } from '../../attestation/agent-svid.ts';
 import type { JoinTokenRequest } from '../../attestation/join-token-issuer.ts';
 import type { AuditLog } from '../../authorization/audit.ts';
-import { callerIdOf } from '../../authorization/caller.ts';
+import { callerIdOf, callerOf } from '../../authorization/caller.ts';
 import type { Agent, AgentFilter, Page, PageRequest } from '../../datastore/datastore.ts';
 import { checkAgent, checkWorkload } from '../../entries/entry-rules.ts';
 import { readRequestedPage } from '../../messages/pages.ts';
@@ -32,7 +32,7 @@ interface AgentApiOptions {
   };
   readonly attestation: Attestor;
   readonly agents: {
-    renew(id: SpiffeId, csrDer: Uint8Array | undefined): Promise<AgentSvid>;
+    renew(caller: PeerIdentity, csrDer: Uint8Array | undefined): Promise<AgentSvid>;
     postVersion(id: SpiffeId, version: string): Promise<void>;
     evict(id: SpiffeId): Promise<void>;
     ban(id: SpiffeId): Promise<void>;
@@ -104,7 +104,8 @@ function agentMethods({
       attestAgent(stream, attestation, audit, clock),
     ),
     serveUnary(agentService.RenewAgent, async ({ params }, call) => {
-      const svid = await agents.renew(callerIdOf(call), params?.csr);
+      const svid = await agents.renew(callerOf(call), params?.csr);
+      if (svid.isExtension) audit.add(call, { decision: 'extended' });
       return { svid: x509SvidMessage(svid) };
     }),
     serveUnary(agentService.PostStatus, async ({ agent_version: version }, call) => {

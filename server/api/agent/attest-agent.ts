@@ -65,6 +65,7 @@ async function exchange(
     });
   const { svid, reattestable } = attested;
   audit.add(stream, { agent_id: svid.spiffeId, ...attested.audit });
+  if (svid.isExtension) audit.add(stream, { decision: 'extended' });
   await stream.send({ result: { svid: x509SvidMessage(svid), reattestable } });
 }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { Agent } from 'node:https';
 import { test, type TestContext } from 'node:test';
+import { SpiffeError } from '../../../../common/errors/spiffe-error.ts';
 import { KubeApiError } from '../../../../common/kube/kube-client.ts';
 import { silentLogger } from '../../../../common/log/logger.ts';
 import { Secret } from '../../../../common/secret/secret.ts';
@@ -289,4 +290,15 @@ test('Reviewer.look reports why the first credential is not in use', async (t) =
   const { answers, reviewer } = setUp(t);
   answers['new'] = refused(403);
   assert.equal((await reviewer.look())?.state, 'refused');
+});
+
+test('Reviewer uses the current credential, and not the previous one, while the datastore fails', async (t) => {
+  const { by, files, hosts, store } = setUp(t);
+  t.mock.method(store, 'find', () =>
+    Promise.reject(new SpiffeError('STORAGE_UNAVAILABLE', 'down')),
+  );
+  assert.equal(await by(), 'new');
+  assert.deepEqual(await hosts(), ['new.test']);
+  files['/current'] = undefined;
+  await assert.rejects(by(), { code: 'STORAGE_UNAVAILABLE' });
 });

@@ -6,6 +6,7 @@ import type { ClusterAccess, FindClusterAccess } from '../../../../common/kube/c
 import { KubeApiError } from '../../../../common/kube/kube-client.ts';
 import type { Logger } from '../../../../common/log/logger.ts';
 import type { Counter, Metrics } from '../../../../common/telemetry/metrics.ts';
+import { isStorageError } from '../../../datastore/storage-error.ts';
 import type { ReviewerStore } from '../../../datastore/token-store.ts';
 import type { UnusedCredential } from '../../../fleet/reviewer-files.ts';
 import type { KubeCalls } from './cluster-api.ts';
@@ -135,7 +136,8 @@ export class Reviewer implements KubeCalls {
   }
 
   async #previousAccess(): Promise<ClusterAccess | undefined> {
-    if (!(await this.#mayUsePrevious())) return undefined;
+    // Without the datastore, no request falls back to the previous credential either.
+    if (!(await this.#mayUsePrevious().catch(() => false))) return undefined;
     // An unreadable credential cannot serve a request either.
     return this.#previous.access().catch(() => undefined);
   }
@@ -175,9 +177,15 @@ export class Reviewer implements KubeCalls {
       if (this.#validated === undefined) throw error;
       return this.#validated.credential.kept;
     }
-    const row = await store.find(cluster, version);
-    if (row === undefined || row.currentSinceMs === 0 || row.previousSinceMs > 0) {
-      await store.makeCurrent(cluster, version, currentPath, clock.now());
+    try {
+      const row = await store.find(cluster, version);
+      if (row === undefined || row.currentSinceMs === 0 || row.previousSinceMs > 0) {
+        await store.makeCurrent(cluster, version, currentPath, clock.now());
+      }
+    } catch (error) {
+      if (!isStorageError(error)) throw error;
+      // Known agents must be able to attest during an outage. A later call records the credential.
+      return credential.live;
     }
     this.#validated = { version, credential };
     log.info('Using a reviewer credential', { cluster, path: currentPath, version });
