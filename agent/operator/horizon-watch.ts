@@ -28,6 +28,7 @@ export class HorizonWatch {
   #outageSinceMs: number | undefined;
   #warnedMs = 0;
   #first = true;
+  #lostMs = Infinity;
 
   constructor(options: HorizonWatchOptions) {
     this.#options = options;
@@ -56,8 +57,10 @@ export class HorizonWatch {
     const horizons = this.#options.horizons();
     const [own] = horizons;
     if (own !== undefined) {
-      const lostMs = own.firstLost?.notAfterMs ?? Infinity;
-      this.#identity.set(lostMs / 1000, { trust_domain_id: own.trustDomain });
+      // An expired SVID is no longer in use, but its loss lasts until the server is back.
+      const isLost = this.#outageSinceMs !== undefined && this.#lostMs <= this.#options.clock.now();
+      if (!isLost) this.#lostMs = own.firstLost?.notAfterMs ?? Infinity;
+      this.#identity.set(this.#lostMs / 1000, { trust_domain_id: own.trustDomain });
     }
     const gone = new Set(this.#exported);
     for (const { trustDomain, trustLostAtMs } of horizons) {
@@ -79,6 +82,7 @@ export class HorizonWatch {
     const outageMs = Math.round(clock.monotonic() - this.#outageSinceMs);
     log.info('Server is reachable again', { duration_ms: outageMs });
     this.#outageSinceMs = undefined;
+    this.update();
   }
 
   /** Records a failed sync. */

@@ -116,3 +116,19 @@ test('HorizonWatch updates its gauges until the agent stops', async () => {
   await running;
   assert.equal(clock.pending, 0);
 });
+
+test('HorizonWatch keeps the time of a lost identity until the server is back', async () => {
+  const { clock, log, metrics } = setUp();
+  const svids = [used('a', clock.now() + 30_000)];
+  const own = aBundle('domain.test', '900000');
+  const horizons = () => outageHorizons({ own, federated: [], used: svids }, endOf);
+  const watch = new HorizonWatch({ horizons, clock, log, metrics });
+  const gauge = () => metrics.value('outage_identity_horizon_timestamp_seconds domain.test');
+  watch.failed();
+  await clock.advance(30_000);
+  svids.pop();
+  watch.update();
+  assert.equal(gauge(), clock.now() / 1000);
+  watch.synced();
+  assert.equal(gauge(), Infinity);
+});

@@ -243,3 +243,135 @@ tests:
             exp_annotations:
               summary: 's:1 cannot rotate its authorities'
               description: "The upstream authority or the datastore is away. The server's log has the reason."
+  - name: 'SigilNoServer fires from when the series of the server vanishes until a server is back'
+    interval: 1m
+    input_series:
+      - series: 'up{job="sigil-server", instance="s:1"}'
+        values: '1 1 stale _x117 1 1'
+      - series: 'spire_agent_manager_last_sync_timestamp_seconds{job="sigil-agent", instance="a:1"}'
+        values: '0 60x120'
+    alert_rule_test:
+      - { eval_time: 3m, alertname: SigilNoServer, exp_alerts: [] }
+      - eval_time: 5m
+        alertname: SigilNoServer
+        exp_alerts: &SigilNoServer
+          - exp_labels: { severity: 'critical' }
+            exp_annotations:
+              summary: 'No server is running, and no agent syncs'
+              description: "Identities are not renewed. Check whether the server's pod is Pending, Terminating or missing."
+      - { eval_time: 119m, alertname: SigilNoServer, exp_alerts: *SigilNoServer }
+      - { eval_time: 120m, alertname: SigilNoServer, exp_alerts: [] }
+  - name: 'SigilNoServer does not fire where agents sync with a server that is not scraped'
+    interval: 1m
+    input_series:
+      - series: 'spire_agent_manager_last_sync_timestamp_seconds{job="sigil-agent", instance="a:1"}'
+        values: '0+60x20'
+    alert_rule_test:
+      - { eval_time: 15m, alertname: SigilNoServer, exp_alerts: [] }
+  - name: 'SigilAgentCannotSync keeps firing through a restart of the agent, until it syncs'
+    interval: 1m
+    input_series:
+      - series: 'up{job="sigil-agent", instance="a:1"}'
+        values: '1x9 0 1x60'
+      - series: 'spire_agent_manager_last_sync_timestamp_seconds{job="sigil-agent", instance="a:1"}'
+        values: '0 60x8 stale _x19 0x29 3600'
+    alert_rule_test:
+      - { eval_time: 6m, alertname: SigilAgentCannotSync, exp_alerts: [] }
+      - eval_time: 7m
+        alertname: SigilAgentCannotSync
+        exp_alerts: &SigilAgentCannotSync
+          - exp_labels: { job: 'sigil-agent', instance: 'a:1', severity: 'critical' }
+            exp_annotations:
+              summary: 'The agent on a:1 cannot sync with a server'
+              description: 'Its workloads get no new identities or policies. `sigil-agent status` names the cause.'
+      - { eval_time: 11m, alertname: SigilAgentCannotSync, exp_alerts: *SigilAgentCannotSync }
+      - { eval_time: 29m, alertname: SigilAgentCannotSync, exp_alerts: *SigilAgentCannotSync }
+      - { eval_time: 59m, alertname: SigilAgentCannotSync, exp_alerts: *SigilAgentCannotSync }
+      - { eval_time: 60m, alertname: SigilAgentCannotSync, exp_alerts: [] }
+  - name: 'SigilDatastoreUnreachable fires alone, also through a restart of the server, until the datastore answers'
+    interval: 1m
+    input_series:
+      - series: 'spire_server_datastore_available{job="sigil-server", instance="s:1"}'
+        values: '1 0x8 stale _ 0x47 1'
+      - series: 'spire_server_datastore_writable{job="sigil-server", instance="s:1"}'
+        values: '1 0x8 stale _ 0x47 1'
+    alert_rule_test:
+      - { eval_time: 1m, alertname: SigilDatastoreUnreachable, exp_alerts: [] }
+      - eval_time: 2m
+        alertname: SigilDatastoreUnreachable
+        exp_alerts: &SigilDatastoreUnreachable
+          - exp_labels: { job: 'sigil-server', instance: 's:1', severity: 'critical' }
+            exp_annotations:
+              summary: 'The server s:1 cannot read its datastore'
+              description: 'Known agents are served up to datastore_outage_limit. Bring the database back, and do not restart the server.'
+      - { eval_time: 5m, alertname: SigilDatastoreNotWritable, exp_alerts: [] }
+      - {
+          eval_time: 11m,
+          alertname: SigilDatastoreUnreachable,
+          exp_alerts: *SigilDatastoreUnreachable,
+        }
+      - {
+          eval_time: 59m,
+          alertname: SigilDatastoreUnreachable,
+          exp_alerts: *SigilDatastoreUnreachable,
+        }
+      - { eval_time: 60m, alertname: SigilDatastoreUnreachable, exp_alerts: [] }
+  - name: 'SigilDatastoreNotWritable fires until writes succeed'
+    interval: 1m
+    input_series:
+      - series: 'spire_server_datastore_available{job="sigil-server", instance="s:1"}'
+        values: '1x60'
+      - series: 'spire_server_datastore_writable{job="sigil-server", instance="s:1"}'
+        values: '1 0x58 1'
+    alert_rule_test:
+      - { eval_time: 1m, alertname: SigilDatastoreNotWritable, exp_alerts: [] }
+      - eval_time: 2m
+        alertname: SigilDatastoreNotWritable
+        exp_alerts: &SigilDatastoreNotWritable
+          - exp_labels: { job: 'sigil-server', instance: 's:1', severity: 'critical' }
+            exp_annotations:
+              summary: 'The server s:1 cannot write to its datastore'
+              description: "Known agents are served up to datastore_outage_limit. The server's log names the cause, such as a full disk."
+      - {
+          eval_time: 59m,
+          alertname: SigilDatastoreNotWritable,
+          exp_alerts: *SigilDatastoreNotWritable,
+        }
+      - { eval_time: 59m, alertname: SigilDatastoreUnreachable, exp_alerts: [] }
+      - { eval_time: 60m, alertname: SigilDatastoreNotWritable, exp_alerts: [] }
+  - name: 'SigilNoServer takes over from SigilDatastoreNotWritable without a gap when the server vanishes'
+    interval: 1m
+    input_series:
+      - series: 'up{job="sigil-server", instance="s:1"}'
+        values: '1x9 stale'
+      - series: 'spire_server_datastore_available{job="sigil-server", instance="s:1"}'
+        values: '1x9 stale'
+      - series: 'spire_server_datastore_writable{job="sigil-server", instance="s:1"}'
+        values: '0x9 stale'
+      - series: 'spire_agent_manager_last_sync_timestamp_seconds{job="sigil-agent", instance="a:1"}'
+        values: '0+60x9 540x20'
+    alert_rule_test:
+      - {
+          eval_time: 13m,
+          alertname: SigilDatastoreNotWritable,
+          exp_alerts: *SigilDatastoreNotWritable,
+        }
+      - { eval_time: 13m, alertname: SigilNoServer, exp_alerts: *SigilNoServer }
+      - { eval_time: 25m, alertname: SigilDatastoreNotWritable, exp_alerts: [] }
+      - { eval_time: 25m, alertname: SigilNoServer, exp_alerts: *SigilNoServer }
+  - name: 'SigilIdentitiesRunOut keeps firing after the first identity has expired'
+    interval: 1m
+    input_series:
+      - series: 'spire_agent_outage_identity_horizon_timestamp_seconds{job="sigil-agent", instance="a:1"}'
+        values: '600x60'
+      - series: 'spire_agent_manager_last_sync_timestamp_seconds{job="sigil-agent", instance="a:1"}'
+        values: '0x59 3600'
+    alert_rule_test:
+      - eval_time: 59m
+        alertname: SigilIdentitiesRunOut
+        exp_alerts:
+          - exp_labels: { job: 'sigil-agent', instance: 'a:1', severity: 'critical' }
+            exp_annotations:
+              summary: 'Without a server the first workload on a:1 has lost its identity'
+              description: 'Bring a server back, or its way to the agent, before that.'
+      - { eval_time: 60m, alertname: SigilIdentitiesRunOut, exp_alerts: [] }

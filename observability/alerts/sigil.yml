@@ -19,13 +19,24 @@ groups:
           summary: The agent on {{ $labels.instance }} has not heard from a server for {{ $value | humanizeDuration }}
           description: Changed entries do not arrive. `sigil-agent status` says how long identities last.
 
+      # Also covers an agent that has restarted, and so has neither a last sync nor identities.
+      - alert: SigilAgentCannotSync
+        expr: |
+          up{job="sigil-agent"}
+          unless on (instance, job) time() - spire_agent_manager_last_sync_timestamp_seconds <= 120
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: The agent on {{ $labels.instance }} cannot sync with a server
+          description: Its workloads get no new identities or policies. `sigil-agent status` names the cause.
+
       - alert: SigilIdentitiesRunOut
         expr: |
           spire_agent_outage_identity_horizon_timestamp_seconds - time() < 900
           and on (instance, job) time() - spire_agent_manager_last_sync_timestamp_seconds > 120
         labels: { severity: critical }
         annotations:
-          summary: Without a server the first workload on {{ $labels.instance }} loses its identity in {{ $value | humanizeDuration }}
+          summary: Without a server the first workload on {{ $labels.instance }} {{ if gt $value 0.0 }}loses its identity in {{ $value | humanizeDuration }}{{ else }}has lost its identity{{ end }}
           description: Bring a server back, or its way to the agent, before that.
 
       - alert: SigilTrustRunsOut
@@ -68,6 +79,38 @@ groups:
         annotations:
           summary: The server {{ $labels.instance }} cannot be reached
           description: Agents go on with what they have, until the moment that `sigil-agent status` tells.
+
+      # A pod that is Pending or gone has no series. Agents that sync have a server, which may run elsewhere.
+      - alert: SigilNoServer
+        expr: |
+          absent(up{job="sigil-server"} == 1)
+          unless on () time() - spire_agent_manager_last_sync_timestamp_seconds <= 120
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: No server is running, and no agent syncs
+          description: Identities are not renewed. Check whether the server's pod is Pending, Terminating or missing.
+
+      # If the server vanishes, its last value counts until SigilNoServer has taken over.
+      - alert: SigilDatastoreUnreachable
+        expr: |
+          last_over_time(spire_server_datastore_available[5m]) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The server {{ $labels.instance }} cannot read its datastore
+          description: Known agents are served up to datastore_outage_limit. Bring the database back, and do not restart the server.
+
+      # An unreachable datastore is not writable either, but has its own alert.
+      - alert: SigilDatastoreNotWritable
+        expr: |
+          last_over_time(spire_server_datastore_writable[5m]) == 0
+          unless last_over_time(spire_server_datastore_available[5m]) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The server {{ $labels.instance }} cannot write to its datastore
+          description: Known agents are served up to datastore_outage_limit. The server's log names the cause, such as a full disk.
 
       - alert: SigilSigningSlow
         expr: |
