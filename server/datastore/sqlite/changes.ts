@@ -60,9 +60,13 @@ export class SqliteChanges implements ChangeLog {
     );
   }
 
-  /** Reads the sequence, which survives pruning, so an empty log still has its revision. */
   newest(): number {
-    const row = this.#connection.get(`SELECT seq FROM sqlite_sequence WHERE name = 'changes'`);
-    return Number(row?.['seq'] ?? 0);
+    return readRevision(this.#connection);
   }
+}
+
+/** Returns the newest revision. It reads the sequence, which survives pruning, so an empty log still has one. */
+export function readRevision(connection: Connection): number {
+  const row = connection.get(`SELECT seq FROM sqlite_sequence WHERE name = 'changes'`);
+  return Number(row?.['seq'] ?? 0);
 }

@@ -23,21 +23,27 @@ const inUse = 'database is in use by another process';
 
 /**
  * One connection with prepared statements. Transactions are synchronous, so nothing else in this
- * process can interleave with one.
+ * process can interleave with one. While `beforeCommit` delays a commit, writes wait, and reads see only what is committed.
  */
 export class Connection {
+  /** Runs at the end of each `write`. The commit waits for its promise, and its failure rolls the transaction back. */
+  beforeCommit: (() => Promise<void> | undefined) | undefined;
   readonly #db: DatabaseSync;
+  readonly #path: string;
   readonly #statements = new Map<string, StatementSync>();
   readonly #clock: Clock;
   /** Settles with the last write that waits for the lock; undefined when none waits. */
   #waiting: Promise<unknown> | undefined;
   #durability: Durability | undefined;
   #inTransaction = false;
+  #isCommitDelayed = false;
+  #reader: Connection | undefined;
   #afterCommit: (() => void)[] = [];
 
   /** Opens or creates the file. Throws STORAGE_FAILED. */
   constructor(path: string, clock: Clock = systemClock) {
     this.#clock = clock;
+    this.#path = path;
     try {
       this.#db = new DatabaseSync(path, {
         enableForeignKeyConstraints: true,
@@ -51,11 +57,19 @@ export class Connection {
   }
 
   all(sql: string, ...values: SQLInputValue[]): Row[] {
-    return this.#guard(() => this.#prepare(sql).all(...values));
+    return this.#guard(() =>
+      this.#forReads()
+        .#prepare(sql)
+        .all(...values),
+    );
   }
 
   get(sql: string, ...values: SQLInputValue[]): Row | undefined {
-    return this.#guard(() => this.#prepare(sql).get(...values));
+    return this.#guard(() =>
+      this.#forReads()
+        .#prepare(sql)
+        .get(...values),
+    );
   }
 
   /** Returns the number of rows changed. */
@@ -85,19 +99,22 @@ export class Connection {
    * writes wait in order without blocking this process, and reject with STORAGE_UNAVAILABLE after 5 s.
    */
   async write<T>(durability: Durability, work: () => T): Promise<T> {
-    if (this.#waiting === undefined && this.#tryToBegin(durability)) return this.#finish(work);
-    const result = this.#writeAfter(this.#waiting, durability, work);
-    const settled = result.catch(() => undefined);
-    this.#waiting = settled;
-    await settled;
-    if (this.#waiting === settled) this.#waiting = undefined;
-    return result;
+    const isBegun = this.#waiting === undefined && this.#tryToBegin(durability);
+    const result = isBegun ? this.#finish(work) : this.#writeAfter(this.#waiting, durability, work);
+    return result instanceof Promise ? this.#holdWrites(result) : result;
+  }
+
+  /** Runs `work` after the writes that wait now. Later ones wait until it has settled. */
+  betweenWrites(work: () => Promise<void>): Promise<void> {
+    return this.#holdWrites(Promise.resolve(this.#waiting).then(work));
   }
 
   /** As `write`, but the whole process waits for the lock. For migrations, which run before anything is served. */
   writeBlocking<T>(durability: Durability, work: () => T): T {
     this.#begin(durability);
-    return this.#finish(work);
+    const result = this.#orRollback(work);
+    this.#commit();
+    return result;
   }
 
   /** Runs `listener` after the current transaction commits. A rollback discards it. */
@@ -108,8 +125,21 @@ export class Connection {
   }
 
   close(): void {
+    this.#reader?.close();
     this.#statements.clear();
     this.#guard(() => this.#db.close());
+  }
+
+  #forReads(): Connection {
+    return this.#isCommitDelayed ? (this.#reader ??= new Connection(this.#path)) : this;
+  }
+
+  async #holdWrites<T>(result: Promise<T>): Promise<T> {
+    const settled = result.catch(() => undefined);
+    this.#waiting = settled;
+    await settled;
+    if (this.#waiting === settled) this.#waiting = undefined;
+    return result;
   }
 
   async #writeAfter<T>(
@@ -146,23 +176,41 @@ export class Connection {
     this.run('BEGIN IMMEDIATE');
   }
 
-  #finish<T>(work: () => T): T {
+  #finish<T>(work: () => T): T | Promise<T> {
+    const result = this.#orRollback(work);
+    const delay = this.#orRollback(() => this.beforeCommit?.());
+    if (delay !== undefined) return this.#commitAfter(delay).then(() => result);
+    this.#commit();
+    return result;
+  }
+
+  #orRollback<T>(work: () => T): T {
     this.#inTransaction = true;
-    let result: T;
     try {
-      result = work();
-      this.run('COMMIT');
+      return work();
     } catch (error) {
       this.#rollback();
       throw error;
     } finally {
       this.#inTransaction = false;
     }
-    this.#runAfterCommit();
-    return result;
   }
 
-  #runAfterCommit(): void {
+  async #commitAfter(delay: Promise<void>): Promise<void> {
+    this.#isCommitDelayed = true;
+    try {
+      await delay;
+    } catch (error) {
+      this.#rollback();
+      throw error;
+    } finally {
+      this.#isCommitDelayed = false;
+    }
+    this.#commit();
+  }
+
+  #commit(): void {
+    this.#orRollback(() => this.run('COMMIT'));
     const listeners = this.#afterCommit;
     this.#afterCommit = [];
     for (const listener of listeners) listener();

@@ -65,6 +65,13 @@ export function inspectDatabase(path: string): DatabaseSummary {
   });
 }
 
+/** Returns when the last X.509 authority of any journal expires. */
+export function findCaExpiryMs(path: string): number | undefined {
+  const sql = `SELECT max(ca.value ->> 'notAfterMs') AS value
+    FROM (SELECT CAST(data AS TEXT) AS text FROM ca_journals), json_each(iif(json_valid(text), text, '{}'), '$.x509') AS ca`;
+  return withDatabase(path, (db) => (one(db, sql) as number | null) ?? undefined);
+}
+
 /**
  * Deletes all tokens from a copy, because any that was used or revoked since would be valid again.
  * Returns the number of join and cluster tokens. Agents request new node tokens by themselves.

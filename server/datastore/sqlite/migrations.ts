@@ -200,10 +200,14 @@ export const schemaVersion = steps.length;
  * Brings the schema up to date, each step in its own transaction. Throws STORAGE_FAILED for a database
  * that a newer Sigil or a SPIRE server wrote, or when migration is disabled and would be needed.
  */
-export function migrate(connection: Connection, options: MigrationOptions): void {
+export function migrate(
+  connection: Connection,
+  options: MigrationOptions,
+  target = schemaVersion,
+): void {
   const version = storedVersion(connection);
   checkSchemaVersion(version, schemaVersion, options.disabled);
-  for (let next = version; next < schemaVersion; next++) apply(connection, next, options);
+  for (let next = version; next < target; next++) apply(connection, next, options);
 }
 
 function storedVersion(connection: Connection): number {

@@ -39,6 +39,8 @@ interface SqliteOptions {
   readonly oneServer?: boolean;
   /** Ends the error message when another server has the lock. */
   readonly lockAdvice?: string;
+  /** Gets the connection after the migration, before any store uses it. */
+  readonly onOpen?: ((connection: Connection) => void) | undefined;
 }
 
 /**
@@ -107,6 +109,7 @@ function openMigrated(options: SqliteOptions): Connection {
       codeVersion: options.codeVersion,
       nowMs: options.nowMs,
     });
+    options.onOpen?.(connection);
   } catch (error) {
     connection.close();
     throw error;

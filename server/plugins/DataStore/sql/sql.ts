@@ -10,6 +10,7 @@ import { silentLogger, type Logger } from '../../../../common/log/logger.ts';
 import { databaseTypeSchema } from '../../../datastore/database-type.ts';
 import type { Datastore } from '../../../datastore/datastore.ts';
 import { parseConnectionString } from '../../../datastore/postgres/connection-string.ts';
+import type { Connection } from '../../../datastore/sqlite/connection.ts';
 import { openSqliteDatastore } from '../../../datastore/sqlite/sqlite-datastore.ts';
 
 interface SqlHost {
@@ -17,6 +18,7 @@ interface SqlHost {
   readonly version: string;
   /** Receives PostgreSQL connection events. */
   readonly log?: Logger;
+  readonly onSqliteOpen?: (connection: Connection) => void;
 }
 
 const noMysql =
@@ -74,6 +76,7 @@ export const sql = definePlugin({
           codeVersion: host.version,
           nowMs: host.clock.now(),
           oneServer: true,
+          onOpen: host.onSqliteOpen,
         }),
 });
 
