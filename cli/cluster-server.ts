@@ -5,6 +5,7 @@ import type { CliIo } from '../common/cli/command.ts';
 import { hasCode, SpiffeError } from '../common/errors/spiffe-error.ts';
 import type { KubeObject } from '../common/kube/kube-object.ts';
 import { UserCluster, type PodName } from '../common/kube/user-cluster.ts';
+import { findOutage } from './server-outage.ts';
 import { findConsoleLink, type Server } from './server.ts';
 
 interface ClusterChoice {
@@ -13,6 +14,8 @@ interface ClusterChoice {
   readonly sigilNamespace: string;
   /** True in the folder of a Compose project, where the user may not expect the cluster. */
   readonly isBesideCompose: boolean;
+  /** Also accepts a server that runs but is not ready, because it can say why. */
+  readonly mayBeUnready?: boolean;
 }
 
 const usualNamespace = 'sigil';
@@ -22,7 +25,8 @@ const serverLabel = 'app.kubernetes.io/name=sigil-server';
 export async function findClusterServer(choice: ClusterChoice, io: CliIo): Promise<Server> {
   const cluster = new UserCluster(choice.kubeconfig, choice.context, io.env);
   const named = choice.sigilNamespace || (io.env['SIGIL_NAMESPACE'] ?? '');
-  const server = readyServerOf(await listServers(cluster, named), cluster.context, named);
+  const pods = await listServers(cluster, named);
+  const server = readyServerOf(pods, cluster.context, named, choice.mayBeUnready);
   const pod = { name: server.metadata.name, namespace: server.metadata.namespace ?? '' };
   const isContextOpen =
     choice.context === '' && (cluster.hasOtherContexts || choice.isBesideCompose);
@@ -58,7 +62,12 @@ async function listServers(cluster: UserCluster, named: string): Promise<readonl
   });
 }
 
-function readyServerOf(pods: readonly KubeObject[], context: string, named: string): KubeObject {
+function readyServerOf(
+  pods: readonly KubeObject[],
+  context: string,
+  named: string,
+  mayBeUnready = false,
+): KubeObject {
   const namespaces = [...new Set(pods.map(({ metadata }) => metadata.namespace))];
   const ready = pods.find(({ metadata, status }) => {
     const conditions = (status?.['conditions'] ?? []) as { type: string; status: string }[];
@@ -68,10 +77,14 @@ function readyServerOf(pods: readonly KubeObject[], context: string, named: stri
       conditions.some((one) => one.type === 'Ready' && one.status === 'True')
     );
   });
-  if (ready !== undefined && namespaces.length === 1) return ready;
+  const chosen = ready ?? pods.find((pod) => mayBeUnready && findOutage(pod) === undefined);
+  if (chosen !== undefined && namespaces.length === 1) return chosen;
+  const causes = pods.map(
+    (pod) => findOutage(pod) ?? `"sigil k8s check" says why ${pod.metadata.name} waits`,
+  );
   const reason = [
     `context ${context} has no Sigil server${named && ` in namespace ${named}`}; install Sigil, or name its namespace with --sigilNamespace`,
-    `no Sigil server in context ${context} is ready; see "kubectl -n ${namespaces[0]} get pods"`,
+    `no Sigil server in context ${context} is ready: ${causes.join('. ')}`,
   ][namespaces.length];
   throw new SpiffeError(
     'NOT_FOUND',

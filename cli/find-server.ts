@@ -22,7 +22,10 @@ export async function findServer(choice: ServerChoice, io: CliIo): Promise<Serve
   return (await findComposeServer(choice.project, io)) ?? findCluster(choice, io);
 }
 
-export async function findCluster(choice: ServerChoice, io: CliIo): Promise<Server> {
+export async function findCluster(
+  choice: ServerChoice & { readonly mayBeUnready?: boolean },
+  io: CliIo,
+): Promise<Server> {
   if (choice.project !== '')
     throw new SpiffeError('USAGE', '-project cannot be used with a command or flag for clusters');
   const { findClusterServer } = await import('./cluster-server.ts');

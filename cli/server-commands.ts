@@ -26,7 +26,12 @@ export function serverCommands(version: string): Command[] {
       const path = one.path.slice(1) as [string, ...string[]];
       return remoteCommand({ ...one, path }, one.path, findServer, version);
     }),
-    remoteCommand(check, [...check.path, ...configuration], findCluster, version),
+    remoteCommand(
+      check,
+      [...check.path, ...configuration],
+      (choice, io) => findCluster({ ...choice, mayBeUnready: true }, io),
+      version,
+    ),
     defineCommand({
       path: ['console'],
       summary:

@@ -13,6 +13,7 @@ import { tokenPepperSchema } from './enrollment/tokens/pepper-config.ts';
 import { federationBlockSchema } from './federation/federation-config.ts';
 import { fleetBlockSchema } from './fleet/fleet-config.ts';
 import { registrationBlockSchema } from './registrar/registrar-config.ts';
+import { stateSecretSchema } from './state/state-config.ts';
 
 function positiveDuration() {
   return durationSchema().refine((ms) => ms > 0, 'must be longer than 0');
@@ -119,6 +120,8 @@ export const serverBlockSchema = z.strictObject({
   spire_join_token_ids: z.boolean().default(false),
   fleet: fleetBlockSchema.optional(),
   registration: registrationBlockSchema.prefault({}),
+  state_secret: stateSecretSchema.optional(),
+  replace_published_root: z.boolean().default(false),
   experimental: experimentalSchema.prefault({}),
 });
 

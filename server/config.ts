@@ -24,6 +24,7 @@ import type { Pepper } from './enrollment/tokens/pepper-ring.ts';
 import { resolveFederation, type FederationConfig } from './federation/federation-config.ts';
 import { resolveFleet, type FleetConfig } from './fleet/fleet-config.ts';
 import { resolveRegistration, type ClusterSettings } from './registrar/registrar-config.ts';
+import { resolveStateSecret, type StateConfig } from './state/state-config.ts';
 
 /** The server's validated configuration. Durations are in milliseconds. */
 export interface ServerConfig {
@@ -71,6 +72,9 @@ export interface ServerConfig {
   readonly fleet?: FleetConfig;
   /** The clusters whose workloads are registered automatically. */
   readonly registration: readonly ClusterSettings[];
+  readonly stateSecret?: StateConfig;
+  /** Lets a server without a root replace the one that is published. */
+  readonly replacePublishedRoot: boolean;
   readonly telemetry: TelemetryConfig;
   readonly healthChecks: HealthChecksConfig;
   readonly plugins: readonly PluginBlock[];
@@ -130,9 +134,13 @@ export function readServerConfig(
     warnings.push(`plugins: ${message}`);
   });
   const resolved = file && resolveConfig(file, flags, report);
+  const secret = file?.server.state_secret;
   return {
     config: resolved && {
       ...resolved,
+      ...(secret && {
+        stateSecret: attempts(report)('state_secret', () => resolveStateSecret(secret, plugins)),
+      }),
       plugins,
       warnings: [...warnings, ...resolved.warnings],
     },
@@ -180,6 +188,7 @@ function resolveConfig(
       report.add({ path: `server.${key}`, message });
     }),
     registration: resolveRegistration(server.registration, trustDomain, attempt),
+    replacePublishedRoot: server.replace_published_root,
     auditLog: server.audit_log_enabled,
     rateLimits: server.ratelimit,
     agentPruning: {

@@ -27,6 +27,10 @@ export interface ServerHost {
   readonly env: Environment;
   /** Aborts when the process is asked to stop, even during startup. */
   readonly ending?: AbortSignal;
+  /** Says in the health details why the start takes longer. */
+  readonly waitingFor?: (reason: string) => void;
+  /** Ends the process with an error. */
+  readonly fail?: (error: Error) => void;
   /** Replaces the admin socket and the port in a simulation. */
   readonly openEndpoints?: typeof openEndpoints;
   /** Replaces the requests to federated bundle endpoints in a simulation. */

@@ -7,7 +7,7 @@ import type { OwnIdentity } from '../common/http/prometheus-listener.ts';
 import { startParts } from '../common/lifecycle/lifecycle.ts';
 import type { ServerConfig } from './config.ts';
 import { openContext, type ServerContext, type ServerHost } from './context.ts';
-import { openCache } from './wiring/cache.ts';
+import type { ServerCache } from './wiring/cache.ts';
 import { startAttestation } from './wiring/attestation.ts';
 import { startAuthority } from './wiring/authority.ts';
 import { startBundles } from './wiring/bundles.ts';
@@ -21,7 +21,9 @@ import { startPruning } from './wiring/pruning.ts';
 import { startRegistrar } from './wiring/registrar.ts';
 import { startRegistration } from './wiring/registration.ts';
 import type { Feature } from './wiring/feature.ts';
+import { guardPublishedRoot } from './wiring/root-guard.ts';
 import { serveFeatures } from './wiring/serve-features.ts';
+import { openState } from './wiring/state.ts';
 import { startSvids } from './wiring/svids.ts';
 import { openTokens } from './wiring/tokens.ts';
 
@@ -44,19 +46,20 @@ export function startServer(config: ServerConfig, host: ServerHost): Promise<Run
 }
 
 /** Starts the features that sign and attest. They listen on nothing, so the dry run of a takeover starts them too. */
-export async function startCore(context: ServerContext) {
-  const cache = await openCache(context);
+export async function startCore(context: ServerContext, cache: ServerCache) {
   const authority = await startAuthority(context, cache);
   const tokens = await openTokens(context, cache);
   const enrollment = startEnrollment(context, cache);
   const attestation = await startAttestation(context, cache, authority, enrollment, tokens);
-  return { cache, authority, tokens, enrollment, attestation };
+  return { authority, tokens, enrollment, attestation };
 }
 
 /** Starts the features. Each one depends only on those started before it. */
 async function start(context: ServerContext): Promise<RunningServer> {
   const { clock, lifecycle, log, pluginHost } = context;
-  const { cache, authority, tokens, enrollment, attestation } = await startCore(context);
+  const { cache, checks } = await openState(context);
+  await guardPublishedRoot(context, cache);
+  const { authority, tokens, enrollment, attestation } = await startCore(context, cache);
   const registration = startRegistration(context, cache, attestation);
   const federation = startFederation(context, cache, authority);
   const registrar = startRegistrar(context, cache, attestation, federation);
@@ -84,12 +87,14 @@ async function start(context: ServerContext): Promise<RunningServer> {
 
   const pruning = features.flatMap((feature) => feature.pruning ?? []);
   startPruning(pruning, lifecycle.signal, clock, log);
+  // The Secret may lack the registrar's newest entries, and agents would take their identities from running pods.
+  if (context.config.stateSecret !== undefined) await registrar.catchUp();
   const address = await serveFeatures(context, features, cache, authority, attestation);
   for (const feature of features) await feature.onServing?.();
 
   return {
     address,
-    checks: healthChecks(context, cache, authority),
+    checks: { ...healthChecks(context, cache, authority), ...checks },
     identity: { svid: () => authority.svid.current(), bundleOf: (name) => cache.bundles.get(name) },
     stop: () => lifecycle.stop(),
     reconfigure: () => pluginHost.runtime.reconfigure(),

@@ -1,11 +1,39 @@
+import { findingsAbout, type Finding } from '../../common/catalog/finding.ts';
+import type { CliIo } from '../../common/cli/command.ts';
 import { createK8sCheck } from '../../common/cli/k8s-check.ts';
+import { messageOf } from '../../common/errors/spiffe-error.ts';
+import { agentOperatorService } from '../../common/rpc/services/agent-operator.ts';
 import { configFlags, loadConfig } from './config-flags.ts';
+import { withAdminSocket } from './connections.ts';
 
 /**
  * Reports what keeps the configured Kubernetes plugins from working. Run it where the agent runs.
  * SPIRE has no such command.
  */
-export const k8sCheck = createK8sCheck(
-  configFlags,
-  async (flags, io) => (await loadConfig(flags, io)).plugins,
-);
+export const k8sCheck = createK8sCheck(configFlags, async (flags, io) => {
+  const { config, plugins } = await loadConfig(flags, io);
+  return {
+    check: (host) => plugins.check(host),
+    checkRunning: async () => [await checkSync(config.adminSocketPath, io)],
+  };
+});
+
+async function checkSync(socketPath: string | undefined, io: CliIo): Promise<Finding> {
+  const { ok, warning, missing } = findingsAbout('The running agent');
+  const what = 'a sync with the server';
+  if (socketPath === undefined) return warning(what, 'not checked', 'set admin_socket_path');
+  let status;
+  try {
+    status = await withAdminSocket({ socketPath }, io, (client) =>
+      client.call(agentOperatorService.GetStatus, {}),
+    );
+  } catch (error) {
+    return warning(what, `not checked: ${messageOf(error)}`, 'start the agent');
+  }
+  if (status.state === 'active' && status.sync_error === '') return ok(what);
+  const cause = status.sync_error || status.state_error || `the agent is ${status.state}`;
+  const fix = cause.includes('unknown authority')
+    ? "the server has another root: restore the server's backup, or restart all agents to accept that root"
+    : 'run "sigil k8s check", which examines the server; see docs/outages.md';
+  return missing(what, cause, fix);
+}

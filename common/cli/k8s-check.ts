@@ -5,8 +5,10 @@ import { showingOnly, type Flags, type FlagValues } from './flags.ts';
 import { outputFlag } from './output.ts';
 import { checkPod } from './pod-check.ts';
 
-/** The plugins of a validated configuration. */
 interface Checkable {
+  /** Asks the program that runs in this pod. */
+  checkRunning?(host: CheckHost): Promise<readonly Finding[]>;
+  /** Checks what the plugins of a validated configuration need. */
   check(host: CheckHost): Promise<readonly Finding[]>;
 }
 
@@ -30,13 +32,27 @@ export function createK8sCheck<F extends Flags>(
         clock: io.clock ?? systemClock,
         signal: io.signal ?? new AbortController().signal,
       };
-      const findings = [...(await plugins.check(host)), ...(await checkPod(host))];
+      const findings = [
+        ...(await plugins.check(host)),
+        ...(await checkPod(host)),
+        ...(await checkRunning(plugins, host)),
+      ];
       const { output } = given as { output: 'json' | 'pretty' };
       io.stdout.write(output === 'json' ? `${JSON.stringify({ findings })}\n` : textOf(findings));
       const isMissing = findings.some(({ outcome }) => outcome === 'missing');
       return isMissing ? exitCodes.failed : exitCodes.ok;
     },
   });
+}
+
+/** Asks again for some seconds, because agents need them to reconnect after an upgrade. */
+async function checkRunning(program: Checkable, host: CheckHost): Promise<readonly Finding[]> {
+  if (host.env['KUBERNETES_SERVICE_HOST'] === undefined) return [];
+  for (let attempt = 1; ; attempt++) {
+    const findings = (await program.checkRunning?.(host)) ?? [];
+    if (attempt === 5 || findings.every(({ outcome }) => outcome !== 'missing')) return findings;
+    await host.clock.sleep(2_500, host.signal);
+  }
 }
 
 function textOf(findings: readonly Finding[]): string {

@@ -26,6 +26,11 @@ export async function checkPod(host: CheckHost): Promise<readonly Finding[]> {
   return [checkImage(), ...(await checkQuota(host))];
 }
 
+/** Returns the namespace of this pod. Throws outside a pod. */
+export function ownNamespace(): string {
+  return readFileSync(`${mounted}/namespace`, 'utf8').trim();
+}
+
 function checkImage(): Finding {
   const what = 'the native code in the image';
   try {
@@ -44,8 +49,7 @@ async function checkQuota({ clock, env, signal }: CheckHost): Promise<readonly F
   const api = new KubeClient({ access: inClusterAccess(env, mounted), clock });
   let list: unknown;
   try {
-    const namespace = readFileSync(`${mounted}/namespace`, 'utf8').trim();
-    list = await api.get(`/api/v1/namespaces/${namespace}/resourcequotas`, signal);
+    list = await api.get(`/api/v1/namespaces/${ownNamespace()}/resourcequotas`, signal);
   } catch {
     // The program does not need this permission, and the plugins report an unreachable API server
     // themselves.

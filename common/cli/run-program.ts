@@ -40,6 +40,10 @@ export interface ProgramParts {
   readonly env: CliIo['env'];
   /** Aborted when shutdown is requested, including during startup. */
   readonly ending: AbortSignal;
+  /** Says in the health details why the start takes longer. They are public, so it must hold no secret. */
+  readonly waitingFor: (reason: string) => void;
+  /** Stops the program, which then exits with an error. */
+  readonly fail: (error: Error) => void;
 }
 
 interface RunningProgram {
@@ -105,19 +109,27 @@ export async function runProgram(program: Program, io: CliIo): Promise<number> {
     const memory = memoryOfProcess({ cpuUsage, memoryUsage }, loadTrim());
     lifecycle.defer('memory', giveBackMemory(clock, memory, program.staysSmall === true));
     await startProfiling(config.profilingPort, host);
+    const starting = { err: 'starting' };
     const replaceChecks = await startHealthChecks(
       config.healthChecks,
-      whileStarting(program),
+      whileStarting(program, starting),
       host,
     );
-    const parts = { log, logSink, clock, metrics, env: io.env, ending: ending.signal };
-    const running = await program.start(parts);
+    const failure = new AbortController();
+    const either = AbortSignal.any([ending.signal, failure.signal]);
+    const parts = { log, logSink, clock, metrics, env: io.env, ending: either };
+    const running = await program.start({
+      ...parts,
+      waitingFor: (reason) => (starting.err = `starting: ${reason}`),
+      fail: (error) => failure.abort(error),
+    });
     if (program.staysSmall === true) keepHeapSmall();
     lifecycle.defer(program.name, () => running.stop());
     identity = running.identity;
     reconfigure = () => running.reconfigure();
     replaceChecks(running.checks);
-    await ended;
+    await Promise.race([ended, abortOf(failure.signal)]);
+    failure.signal.throwIfAborted();
     await lifecycle.stop();
     log.info(program.stopped);
     return exitCodes.ok;
@@ -139,8 +151,8 @@ export async function runProgram(program: Program, io: CliIo): Promise<number> {
 /** Above the 5 s that open calls get, and below the 10 s after which Docker kills. Stored state survives any exit. */
 const shutdownLimitMs = 8_000;
 
-function whileStarting({ name }: Program): Checks {
-  const state = { live: true, ready: false, readyDetails: { err: 'starting' } };
+function whileStarting({ name }: Program, readyDetails: { err: string }): Checks {
+  const state = { live: true, ready: false, readyDetails };
   return { [name]: () => Promise.resolve(state) };
 }
 

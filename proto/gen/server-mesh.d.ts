@@ -633,6 +633,19 @@ export namespace sigil {
         static encode(message: Init<PodNote>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): PodNote;
       }
+      class CheckClusterResponse {
+        constructor(properties?: Init<CheckClusterResponse>);
+        /**
+         * The nodes whose agent is connected to any server.
+         */
+        connected_nodes: string[];
+        /**
+         * The meshed workloads without which the server cannot start.
+         */
+        findings: sigil.server.v1.NamespaceFinding[];
+        static encode(message: Init<CheckClusterResponse>, writer?: Writer): Writer;
+        static decode(bytes: Uint8Array, length?: number): CheckClusterResponse;
+      }
       class CheckNamespaceResponse {
         constructor(properties?: Init<CheckNamespaceResponse>);
         findings: sigil.server.v1.NamespaceFinding[];

@@ -102,6 +102,7 @@ const services: Readonly<Record<string, Rules>> = {
     BlockIdentity: operators,
     UnblockIdentity: operators,
     CheckNamespace: operators,
+    CheckCluster: operators,
   },
   'sigil.server.v1.Registrar': {
     Plan: operators,

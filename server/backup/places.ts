@@ -82,6 +82,7 @@ const settingsSchema = z
     client_cert_path: z.string().optional(),
     client_key_path: z.string().optional(),
     keys_path: z.string().optional(),
+    vault_addr: z.string().optional(),
     key_identifier_file: z.string().optional(),
   })
   .catchall(z.unknown());

@@ -13,6 +13,7 @@ import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { syncFile } from '../../common/files/atomic-file.ts';
 import { makeFolder } from '../../common/files/make-folder.ts';
 import {
+  findCaExpiryMs,
   forgetTokens,
   holdDatabase,
   inspectDatabase,
@@ -23,8 +24,8 @@ import { lockForServer } from '../datastore/sqlite/server-lock.ts';
 import { databaseName, keysName, readManifest, type Manifest } from './manifest.ts';
 import type { Places } from './places.ts';
 
-interface RestoreOptions {
-  readonly places: Places;
+export interface RestoreOptions {
+  readonly places: Pick<Places, 'trustDomain' | 'databasePath' | 'keysPath'>;
   /** A folder that `createBackup` made. */
   readonly input: string;
   /** Moves existing files aside instead of failing. */
@@ -32,13 +33,15 @@ interface RestoreOptions {
   readonly clock: Clock;
 }
 
-interface Restored {
+export interface Restored {
   readonly manifest: Manifest;
   /** The new paths of the files that were moved aside. */
   readonly putAside: readonly string[];
   readonly forgottenTokens: number;
   /** Enrollment profiles in force that have a replay limit. */
   readonly replayLimits: number;
+  /** When the last CA of the backup expires; undefined if it has none. */
+  readonly caExpiryMs: number | undefined;
 }
 
 /**
@@ -97,22 +100,36 @@ function prepare(
   const forgotten = installFile(join(input, databaseName), restoring, (path) => ({
     forgottenTokens: forgetTokens(path),
     replayLimits: noteRestore(path, clock.now() + clockSkewMs),
+    caExpiryMs: findCaExpiryMs(path),
   }));
-  const aside = `.before-restore-${new Date(clock.now()).toISOString().replaceAll(/[-:.]/g, '')}`;
-  const putAside: string[] = [];
-  const moveAside = (path: string) => {
-    if (!existsSync(path)) return;
-    renameSync(path, `${path}${aside}`);
-    putAside.push(`${path}${aside}`);
-  };
-  if (keysPath !== undefined && manifest.files[keysName] !== undefined) {
-    makeFolder(dirname(keysPath), 0o700);
-    moveAside(keysPath);
-    installFile(join(input, keysName), keysPath, () => undefined);
-  }
-  // Move the old WAL too, or SQLite would apply it to the new database.
-  for (const suffix of ['', '-wal', '-shm']) moveAside(`${databasePath}${suffix}`);
+  const hasKeys = keysPath !== undefined && manifest.files[keysName] !== undefined;
+  const nowMs = clock.now();
+  const putAside = [
+    ...(hasKeys ? installKeys(input, keysPath, nowMs) : []),
+    ...moveAside(databaseFiles(databasePath), nowMs),
+  ];
   return { putAside, ...forgotten };
+}
+
+/** Installs the key file of a backup. Returns the new name of the one that was there. */
+export function installKeys(input: string, keysPath: string, nowMs: number): string[] {
+  makeFolder(dirname(keysPath), 0o700);
+  const putAside = moveAside([keysPath], nowMs);
+  installFile(join(input, keysName), keysPath, () => undefined);
+  return putAside;
+}
+
+/** Renames the files that exist, and returns their new names. */
+export function moveAside(paths: readonly string[], nowMs: number): string[] {
+  const suffix = `.before-restore-${new Date(nowMs).toISOString().replaceAll(/[-:.]/g, '')}`;
+  const existing = paths.filter((path) => existsSync(path));
+  for (const path of existing) renameSync(path, path + suffix);
+  return existing.map((path) => path + suffix);
+}
+
+/** The WAL must go with its database, or SQLite would apply it to the next one of that name. */
+export function databaseFiles(path: string): string[] {
+  return [path, `${path}-wal`, `${path}-shm`];
 }
 
 /**
@@ -132,7 +149,7 @@ function checkClock({ created_at }: Manifest, clock: Clock): void {
   );
 }
 
-function check(places: Places, input: string): Manifest {
+function check(places: RestoreOptions['places'], input: string): Manifest {
   const manifest = readManifest(input);
   if (manifest.trust_domain !== places.trustDomain) {
     throw new SpiffeError(

@@ -24,10 +24,12 @@ import type { NodeAttestor } from '../attestation/node-attestor.ts';
 import type { CredentialComposer } from '../ca/credential-composer.ts';
 import type { UpstreamAuthority } from '../ca/upstream-authority.ts';
 import type { Datastore } from '../datastore/datastore.ts';
+import type { Connection } from '../datastore/sqlite/connection.ts';
 import type { EnrollmentGate } from '../enrollment/gate.ts';
 import type { ReviewerFiles } from '../fleet/reviewer-files.ts';
 import type { JoinTokenHost } from '../plugins/NodeAttestor/join_token/join-token.ts';
 import type { BundlePublisher } from '../publication/bundle-publisher.ts';
+import type { PublishedCopy } from '../publication/published-root.ts';
 import { findBuiltIn, joinTokenBuiltIn, reasonFor } from './built-ins.ts';
 import { findExternal } from './external/kinds.ts';
 import { findSwap } from './swaps.ts';
@@ -58,7 +60,9 @@ interface NodeAttestorHost extends PluginHost {
 
 /** Plugins with validated configuration. Nothing is opened until a method is called. */
 export interface PreparedPlugins {
-  openDatastore(host: PluginHost): Promise<Datastore>;
+  openDatastore(
+    host: PluginHost & { readonly onSqliteOpen?: (connection: Connection) => void },
+  ): Promise<Datastore>;
   createKeyManager(host: PluginHost & { readonly metrics?: Metrics }): Promise<KeyManager>;
   /** Resolves to undefined when the CA is self-signed. */
   createUpstreamAuthority(host: PluginHost): Promise<UpstreamAuthority | undefined>;
@@ -66,6 +70,8 @@ export interface PreparedPlugins {
   createNodeAttestors(host: NodeAttestorHost): Promise<ReadonlyMap<string, NodeAttestor>>;
   /** Creates the plugins of types BundlePublisher and Notifier. */
   createBundlePublishers(host: PluginHost): Promise<readonly BundlePublisher[]>;
+  /** Returns the ConfigMaps that the built-in ones among them write. */
+  findPublishedCopies(host: PluginHost): Promise<readonly PublishedCopy[]>;
   /** Returns the composers in configuration order, which is the order in which they apply. */
   createCredentialComposers(host: PluginHost): Promise<readonly CredentialComposer[]>;
   /** Briefly starts each external plugin and returns its notes on its configuration. */
@@ -91,12 +97,11 @@ export async function preparePlugins(
     createUpstreamAuthority: async (host) =>
       (await create(prepared, 'UpstreamAuthority', host)) as UpstreamAuthority | undefined,
     createNodeAttestors: (host) => createNodeAttestors(prepared, host),
-    createBundlePublishers: async (host) =>
-      (await Promise.all(
-        prepared
-          .filter(({ type }) => type === 'BundlePublisher' || type === 'Notifier')
-          .map((plugin) => plugin.create(host as never)),
-      )) as BundlePublisher[],
+    createBundlePublishers: (host) => createPublishers(prepared, host),
+    async findPublishedCopies(host) {
+      const builtIns = prepared.filter((plugin) => plugin.validate === undefined);
+      return (await createPublishers(builtIns, host)).flatMap(({ copies = [] }) => copies);
+    },
     createCredentialComposers: (host) => createCredentialComposers(prepared, host),
     validate: (runtime) => validateExternals(prepared, runtime),
     check: (host) => checkAll(prepared, host),
@@ -109,6 +114,14 @@ export async function preparePlugins(
  */
 function create(prepared: Prepared, type: string, host: PluginHost): unknown {
   return prepared.find((plugin) => plugin.type === type)?.create(host as never);
+}
+
+function createPublishers(prepared: Prepared, host: PluginHost): Promise<BundlePublisher[]> {
+  return Promise.all(
+    prepared
+      .filter(({ type }) => type === 'BundlePublisher' || type === 'Notifier')
+      .map((plugin) => plugin.create(host as never) as Promise<BundlePublisher>),
+  );
 }
 
 async function createCredentialComposers(

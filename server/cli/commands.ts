@@ -45,7 +45,7 @@ export async function loadCommands(
     consoleCommand(host),
     finishRestoreCommand,
     k8sCheck,
-    restoreCommand,
+    restoreCommand(host.version),
     takeoverCommand(host.version),
     validate,
     webhookRun(host),

@@ -17,6 +17,7 @@ import type { ManifestFolders } from '../cluster/manifest-folders.ts';
 import type { MeshSettings } from '../cluster/mesh-config.ts';
 import type { Pod } from './model/facts.ts';
 import { MeshObjects } from './model/mesh-objects.ts';
+import type { ServerDependency } from './model/server-dependencies.ts';
 import { TableBuilder } from './model/table-builder.ts';
 import { readDataPlanes } from './nodes/data-plane.ts';
 import { createKernelLosses } from './nodes/kernel-losses.ts';
@@ -37,6 +38,7 @@ interface ClusterMeshOptions {
   readonly registrar: ClusterRegistrar;
   readonly settings: MeshSettings;
   readonly store: ObservationStore;
+  readonly dependencies?: readonly ServerDependency[];
   readonly version: string;
   readonly clock: Clock;
   readonly log: Logger;
@@ -65,6 +67,7 @@ export function createMeshMetrics(metrics: Metrics) {
 export class ClusterMesh {
   readonly name: string;
   readonly trustDomain: TrustDomain;
+  readonly dependencies: readonly ServerDependency[];
   readonly version: string;
   readonly clock: Clock;
   readonly client: ClusterRegistrar['client'];
@@ -92,6 +95,7 @@ export class ClusterMesh {
     this.#options = options;
     this.name = registrar.name;
     this.trustDomain = registrar.settings.trustDomain;
+    this.dependencies = options.dependencies ?? [];
     this.version = options.version;
     this.clock = clock;
     this.client = registrar.client;

@@ -4,8 +4,8 @@ import { inClusterAccess } from '../../common/kube/cluster-access.ts';
 import { KubeClient } from '../../common/kube/kube-client.ts';
 import { kubeConfigAccess } from '../../common/kube/kube-config.ts';
 
-/** The calls that ConfigMaps are written with. */
-type ConfigMapCalls = Pick<KubeClient, 'apply' | 'mergePatch'>;
+/** The calls that ConfigMaps are read and written with. */
+type ConfigMapCalls = Pick<KubeClient, 'get' | 'apply' | 'mergePatch'>;
 
 /** What a plugin that writes ConfigMaps needs from the server. */
 export interface ConfigMapHost {
@@ -26,10 +26,11 @@ export function connectTo(kubeConfigFile: string, host: ConfigMapHost): ConfigMa
 export function clientFor(
   kubeConfigFile: string,
   { clock, env = {} }: Pick<ConfigMapHost, 'clock' | 'env'>,
+  timeoutMs?: number,
 ): KubeClient {
   const access =
     kubeConfigFile === '' ? inClusterAccess(env) : kubeConfigAccess(kubeConfigFile, clock);
-  return new KubeClient({ access, clock });
+  return new KubeClient({ access, clock, ...(timeoutMs !== undefined && { timeoutMs }) });
 }
 
 export function configMapPath(namespace: string, name: string): string {

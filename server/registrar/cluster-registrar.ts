@@ -59,6 +59,7 @@ export class ClusterRegistrar {
   readonly #alarms: Readonly<Record<'lease' | 'entries' | 'statuses', Alarm>>;
   #isLeader = false;
   #isFailing = false;
+  #hasTriedToWrite = false;
 
   constructor(options: ClusterRegistrarOptions) {
     const { settings, client, store, clock, metrics } = options;
@@ -111,6 +112,11 @@ export class ClusterRegistrar {
     return this.#isLeader;
   }
 
+  /** True once the stored entries have followed the whole cluster, or if they cannot. */
+  get hasCaughtUp(): boolean {
+    return this.#hasTriedToWrite || this.#isFailing || this.settings.isDryRun;
+  }
+
   /** Each is called when a bundle or a federation relationship has changed. */
   get federationListeners(): Set<() => void> {
     return this.#options.federationListeners;
@@ -134,8 +140,10 @@ export class ClusterRegistrar {
       this.view.run(signal),
       this.#repeat('lease', tickMs, signal, () => this.#maintainLease()),
       this.#repeat('entries', tickMs, signal, async () => {
-        this.#reconciler.setTrusted(this.#isLeader && this.view.isComplete);
+        const isTrusted = this.#isLeader && this.view.isComplete;
+        this.#reconciler.setTrusted(isTrusted);
         await this.#reconciler.pass(isLeader);
+        this.#hasTriedToWrite ||= isTrusted;
       }),
       this.#repeat('statuses', reportMs, signal, async () => {
         await this.#reconciler.refresh();
@@ -233,6 +241,7 @@ export class ClusterRegistrar {
         if (signal.aborted) return;
         if (!isFailing) log.warn('Registrar failed to write; retrying', { name, error });
         isFailing = true;
+        this.#hasTriedToWrite = true;
       }
     }
   }

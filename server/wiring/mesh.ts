@@ -8,6 +8,7 @@ import type { ServerCache } from './cache.ts';
 import type { ServerContext } from '../context.ts';
 import { ClusterMesh, createMeshMetrics } from '../mesh/cluster-mesh.ts';
 import type { AttestationFeature } from './attestation.ts';
+import { dependenciesOf } from './dependencies.ts';
 import { defaultPruningMs } from './pruning.ts';
 import type { RegistrarFeature } from './registrar.ts';
 import type { Feature } from './feature.ts';
@@ -26,12 +27,13 @@ export function startMesh(
   const { blocks, entries } = cache;
   const store = cache.store.observations;
   const metrics = createMeshMetrics(context.metrics);
+  const dependencies = dependenciesOf(config.plugins, context.env);
   const meshes = registrars.flatMap((registrar) => {
     const settings = config.registration.find(({ name }) => name === registrar.name)?.mesh;
     const log = context.log.child({ subsystem_name: 'mesh', cluster: registrar.name });
     return settings === undefined
       ? []
-      : new ClusterMesh({ registrar, settings, store, version, clock, log, metrics });
+      : new ClusterMesh({ registrar, settings, store, dependencies, version, clock, log, metrics });
   });
   for (const mesh of meshes) blocks.follow((ids) => mesh.setBlocked(ids));
   const selectorsOf = (call: Call) => agents.selectorsOf(callerIdOf(call));

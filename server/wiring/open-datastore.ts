@@ -1,5 +1,5 @@
 import { formatDuration } from '../../common/config/duration.ts';
-import { SpiffeError, hasCode } from '../../common/errors/spiffe-error.ts';
+import { SpiffeError, hasCode, messageOf } from '../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import { trustDomainOf } from '../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
@@ -12,7 +12,9 @@ import { originMarkId, unfinishedMark } from '../datastore/takeover.ts';
  * FAILED_PRECONDITION for the database of another trust domain.
  */
 export async function openDatastore(context: ServerContext): Promise<Datastore> {
-  const store = await waitForDatastore(context);
+  const { pluginHost, plugins } = context;
+  const log = context.log.child({ subsystem_name: 'datastore' });
+  const store = await waitForStorage(context, () => plugins.openDatastore({ ...pluginHost, log }));
   context.lifecycle.defer('datastore', () => store.close());
   await checkTrustDomain(store, context.config.trustDomain, context.log);
   await endTakeover(store, context);
@@ -60,14 +62,19 @@ export async function forgetOrigin({ journals }: Datastore): Promise<void> {
   await journals.prune(1);
 }
 
-async function waitForDatastore(context: ServerContext): Promise<Datastore> {
-  const { clock, ending, pluginHost, plugins } = context;
+/** Repeats `open` while it throws STORAGE_UNAVAILABLE. */
+export async function waitForStorage<T>(
+  context: ServerContext,
+  open: () => Promise<T>,
+): Promise<T> {
+  const { clock, ending } = context;
   const log = context.log.child({ subsystem_name: 'datastore' });
   for (let pauseMs = minPauseMs; ; pauseMs = Math.min(2 * pauseMs, maxPauseMs)) {
     try {
-      return await plugins.openDatastore({ ...pluginHost, log });
+      return await open();
     } catch (error) {
       if (!hasCode(error, 'STORAGE_UNAVAILABLE')) throw error;
+      context.waitingFor?.(messageOf(error));
       log.warn('Datastore unreachable; waiting for it before starting', {
         error,
         retry_interval: formatDuration(pauseMs),

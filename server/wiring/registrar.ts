@@ -14,6 +14,8 @@ import type { Feature } from './feature.ts';
 
 export interface RegistrarFeature extends Feature {
   readonly registrars: readonly ClusterRegistrar[];
+  /** Starts the registrars early, and waits until each has written its entries or has failed to read its cluster. */
+  catchUp(): Promise<void>;
 }
 
 /**
@@ -31,21 +33,30 @@ export function startRegistrar(
     config.registration.length === 0
       ? []
       : createRegistrars(context, cache, attestation, federation);
+  let isStarted = false;
+  const start = () => {
+    if (isStarted) return;
+    isStarted = true;
+    for (const registrar of registrars) {
+      const running = registrar.run(lifecycle.signal);
+      lifecycle.defer(
+        'registrar',
+        () =>
+          new Promise<void>((resolve) => {
+            const cancel = clock.after(stopWithinMs, resolve);
+            void running.then(cancel).then(resolve);
+          }),
+      );
+    }
+  };
   return {
     registrars,
     methods: registrarApi({ registrars, entries: cache.entries, agents: attestation.agents }),
-    onServing() {
-      for (const registrar of registrars) {
-        const running = registrar.run(lifecycle.signal);
-        lifecycle.defer(
-          'registrar',
-          () =>
-            new Promise<void>((resolve) => {
-              const cancel = clock.after(stopWithinMs, resolve);
-              void running.then(cancel).then(resolve);
-            }),
-        );
-      }
+    onServing: start,
+    async catchUp() {
+      start();
+      context.waitingFor?.('the registrar reads its clusters');
+      while (!registrars.every((one) => one.hasCaughtUp)) await clock.sleep(100, context.ending);
     },
   };
 }

@@ -38,6 +38,7 @@ export const meshService = {
   BlockIdentity: unary(`${service}/BlockIdentity`, v1.BlockRequest, v1.BlockResponse),
   UnblockIdentity: unary(`${service}/UnblockIdentity`, v1.BlockRequest, v1.BlockResponse),
   CheckNamespace: unary(`${service}/CheckNamespace`, v1.MeshListRequest, v1.CheckNamespaceResponse),
+  CheckCluster: unary(`${service}/CheckCluster`, v1.MeshListRequest, v1.CheckClusterResponse),
 };
 
 export type TableChange = InstanceType<typeof v1.TableChange>;

@@ -6,10 +6,12 @@ import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
 import type { Pod, Service } from '../../mesh/model/facts.ts';
 import type { MeshObjects } from '../../mesh/model/mesh-objects.ts';
 import { knownConnections, workloadConnections } from '../../mesh/observations/connections.ts';
+import { isReporting } from '../../mesh/observations/coverage.ts';
 import { explainWithPolicies } from '../../mesh/policy/explain-policies.ts';
 import { judgeConnection } from '../../mesh/policy/verdict.ts';
 import type { Connection } from '../../mesh/report/connection-log.ts';
 import { checkNamespace } from '../../mesh/report/namespace-check.ts';
+import { dependencyFindings } from '../../mesh/report/namespace-findings.ts';
 import { podMessages } from '../../mesh/report/pod-messages.ts';
 import { seenBetween } from '../../mesh/report/seen-between.ts';
 import { pagesOf } from '../pages-of.ts';
@@ -60,6 +62,14 @@ export function meshOperatorMethods(meshes: readonly ClusterMesh[]): readonly Se
       const mesh = await chooseMesh(meshes, cluster);
       checkNamespaceExists(mesh, namespace);
       return { findings: await checkNamespace(mesh, namespace, signal) };
+    }),
+    serveUnary(meshService.CheckCluster, async ({ cluster }) => {
+      const mesh = await chooseMesh(meshes, cluster);
+      const nodes = new Set(mesh.objects.pods.values().map(({ node }) => node));
+      return {
+        connected_nodes: [...nodes].filter((node) => isReporting(mesh, node, mesh.clock.now())),
+        findings: dependencyFindings(mesh, ({ sidecar }) => sidecar !== undefined),
+      };
     }),
   ];
 }

@@ -16,6 +16,7 @@ import type { ServerConfig } from '../../config.ts';
 import { openContext, type ServerContext, type ServerHost } from '../../context.ts';
 import { openSqliteDatastore } from '../../datastore/sqlite/sqlite-datastore.ts';
 import { startCore } from '../../server.ts';
+import { openCache } from '../../wiring/cache.ts';
 import type { ReadPlan } from '../../takeover/takeover.ts';
 
 type DryRunHost = Pick<ServerHost, 'plugins' | 'clock' | 'version' | 'env'>;
@@ -56,7 +57,8 @@ export async function tryServer(
 }
 
 async function startAndSign(context: ServerContext, plan: ReadPlan): Promise<void> {
-  const { cache, authority } = await startCore(context);
+  const cache = await openCache(context);
+  const { authority } = await startCore(context, cache);
   const { ca, svid } = authority;
   // The start may have activated the prepared CA, if that was due.
   const held = [ca.x509.current, ca.x509.next].map((one) => one?.authorityId);

@@ -3,6 +3,7 @@ import { checkMesh } from '../../mesh/check.ts';
 import { checkNodes } from '../../mesh/nodes/node-check.ts';
 import { checkPolicyCrd, policyRights } from '../../mesh/policy/install-check.ts';
 import { registrarRights } from '../../registrar/needed-rights.ts';
+import { checkRunningServer } from '../check/running-server.ts';
 import { configFlags, loadConfig } from './config-flags.ts';
 
 /**
@@ -20,6 +21,7 @@ export const k8sCheck = createK8sCheck(configFlags, async (flags, io) => {
   const hasMesh = (cluster: string) =>
     config.registration.some(({ name, mesh }) => name === cluster && mesh !== undefined);
   return {
+    checkRunning: (host) => checkRunningServer(config, host),
     check: (host) =>
       plugins.check({
         ...host,

@@ -1,6 +1,6 @@
 import type { Pod } from '../model/facts.ts';
 import type { MeshObjects } from '../model/mesh-objects.ts';
-import { stableName, namespaceOf } from './fact.ts';
+import { everyNode, stableName, namespaceOf } from './fact.ts';
 import type { ObservationMirror } from './observation-mirror.ts';
 import { heartbeatMs } from './recorder.ts';
 
@@ -38,7 +38,12 @@ export function gapsOf({ observations }: ObservedMesh, pods: readonly Pod[]): Ga
   const overflows = [...workloads].flatMap((name) => observations.find('overflow', name) ?? []);
   const nodes = new Set(pods.map(({ node }) => node));
   const outages = [...nodes].flatMap((node) => observations.find('gap', node) ?? []);
+  const lost = observations.find('gap', everyNode);
   return [
+    ...(lost === undefined ? [] : [lost]).map(({ fromMs, lastMs }) => ({
+      message: `the server was replaced before it had stored all calls from ${timeText(fromMs)} to ${timeText(lastMs)}, so some may be missing`,
+      until_ms: lastMs,
+    })),
     ...overflows.map(overflowGap),
     ...outages.map(({ node, fromMs, lastMs }) => ({
       message: `no server recorded the agent of node ${node} from ${timeText(fromMs)} to ${timeText(lastMs)}, so calls to its pods may be missing`,

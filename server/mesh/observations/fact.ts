@@ -30,6 +30,9 @@ export type Fact =
   /** The node's agent was connected to no server. The latest such period is from `fromMs` to the row's `lastMs`. */
   | { readonly kind: 'gap'; readonly node: string; readonly fromMs: number };
 
+/** The `node` of a gap in which a server lost what it had recorded. */
+export const everyNode = '*';
+
 export type Observation<Kind extends Fact['kind'] = Fact['kind']> = Extract<
   Fact,
   { kind: Kind }

@@ -4,6 +4,7 @@ import { portsText } from '../../../mesh/sidecar/sidecar.ts';
 import type { Pod } from '../model/facts.ts';
 import { findMissingBundle, foreignDomainsOf, type Federation } from '../model/federation.ts';
 import type { MeshObjects } from '../model/mesh-objects.ts';
+import { findDependencyPods, type ServerDependency } from '../model/server-dependencies.ts';
 import { findMistakes } from './policy-mistakes.ts';
 import type { Policy, PolicySet } from './policy-set.ts';
 import { staleTableMessage, type SidecarStates } from './sidecar-states.ts';
@@ -13,6 +14,7 @@ export interface StatusMesh extends Federation {
   readonly sidecars: SidecarStates;
   readonly objects: MeshObjects;
   readonly policies: PolicySet;
+  readonly dependencies?: readonly ServerDependency[] | undefined;
 }
 
 /** The status of a MeshPolicy, without the times and generations of its conditions. */
@@ -82,7 +84,12 @@ export function policyStatus(mesh: StatusMesh, policy: Policy, all: Iterable<Pod
     mesh.trustDomain,
     policy.rules.flatMap(({ callers }) => callers),
   );
+  const needed = findDependencyPods(mesh);
   const warnings = [
+    ...describePods(needed.size > 0 ? enforceable : [], (pod) => {
+      const warning = needed.get(pod);
+      return warning && `${warning.message}; ${warning.fix}`;
+    }),
     ...policy.unresolved.map((caller) => `${caller} has no registered identity and allows nobody`),
     ...gaps,
     ...describePods(stale, () => staleTableMessage),

@@ -2,6 +2,7 @@ import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
 import type { ClusterMesh } from '../cluster-mesh.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import { overBudgetCause } from '../model/route-budget.ts';
+import { findDependencyPods } from '../model/server-dependencies.ts';
 import { namespaceGaps } from '../observations/coverage.ts';
 import { observedWorkloads } from '../policy/observed-workloads.ts';
 import { findNamespaceExemption, unprotectedPorts } from './pod-mesh-status.ts';
@@ -27,8 +28,19 @@ export function namespaceFindings(mesh: ClusterMesh, namespace: string): Namespa
     ...services.flatMap((service) => serviceFindings(mesh, service)),
     ...trafficFindings(mesh, namespace),
     ...poolingFindings(mesh, namespace),
+    ...dependencyFindings(mesh, (pod) => pod.namespace === namespace),
   ];
   return [...new Map(findings.map((one) => [one.subject + one.message, one])).values()];
+}
+
+/** Returns a finding for each chosen workload without which the server cannot start. */
+export function dependencyFindings(
+  mesh: ClusterMesh,
+  isChosen: (pod: Pod) => boolean,
+): NamespaceFinding[] {
+  const chosen = [...findDependencyPods(mesh)].filter(([pod]) => isChosen(pod));
+  const byWorkload = new Map(chosen.map(([{ workload }, warning]) => [workload, warning]));
+  return [...byWorkload].map(([subject, warning]) => ({ breaks: 'note', subject, ...warning }));
 }
 
 /** Returns a finding if strict mode would refuse plaintext `clients` at target ports of a Service; by default at any. */

@@ -45,6 +45,7 @@ export const k8sConfigMap = definePlugin({
     }));
     return {
       name: 'k8s_configmap',
+      copies: targets.map((one) => ({ ...one, name: one.configmap_name, key: one.configmap_key })),
       async publish(bundle, signal) {
         const results = await Promise.allSettled(
           targets.map(({ api, ...target }) => {

@@ -43,6 +43,7 @@ export const k8sBundle = definePlugin({
     }));
     return {
       name: 'k8sbundle',
+      copies: targets.map((one) => ({ ...one, name: one.config_map, key: one.config_map_key })),
       async publish(bundle, signal) {
         const data = formatBundle(bundle, 'pem');
         const results = await Promise.allSettled(
