@@ -29,4 +29,20 @@ export const differences: readonly Difference[] = [
     change: /\.-proxyImage=\S+\/envoy:v1\.40\.0@sha256:\w+: true -> undefined$/,
     reason: "The sidecar's default image follows Envoy's patch releases.",
   })),
+  ...['0.2.0', '0.3.0', '0.4.0'].flatMap((version) => [
+    {
+      version,
+      kind: 'chart',
+      change:
+        /\.sigil-server\.(startup|readiness)Probe\.httpGet\.path: "\/ready" -> "\/(live|serving)"$/,
+      reason:
+        'An outage of the database took every server out of the Service, and restarted one that waited.',
+    },
+    {
+      version,
+      kind: 'chart',
+      change: /:1 Deployment\/sigil-webhook\S+topologySpreadConstraints\S+: true -> undefined$/,
+      reason: 'Without matchLabelKeys, a rollout could leave both pods of the webhook on one node.',
+    },
+  ]),
 ];

@@ -14,6 +14,7 @@ import { configsOf } from './helm/rendered.ts';
 function discovery(): [string, object][] {
   const objects = [
     { apiVersion: 'v1', kind: 'Namespace' },
+    { apiVersion: 'v1', kind: 'PersistentVolumeClaim' },
     ...render({}).map(({ kind, document }) => ({
       kind,
       apiVersion: String(document.get('apiVersion')),
@@ -42,17 +43,30 @@ const served = discovery();
 
 /** Returns true if the chart ends the support of 0.2 in a cluster with these ConfigMaps. */
 async function endsSupport(t: TestContext, configMaps: Record<string, object>, ...flags: string[]) {
+  const objects = Object.entries(configMaps).map(
+    ([name, data]) => [`ConfigMap/${name}`, { data }] as const,
+  );
+  return (await renderBeside(t, Object.fromEntries(objects), ...flags)).includes(
+    'legacy_sidecars = false',
+  );
+}
+
+/** Renders the chart for a cluster with these objects, by `KIND/NAME`. */
+async function renderBeside(t: TestContext, objects: Record<string, object>, ...flags: string[]) {
   const answers = new Map<string, object>([
     ['/version', { major: '1', minor: '37', gitVersion: 'v1.37.0' }],
     ...served,
     ['/api/v1/namespaces/kube-system', { apiVersion: 'v1', kind: 'Namespace' }],
   ]);
-  for (const [name, data] of Object.entries(configMaps))
-    answers.set(`/api/v1/namespaces/sigil/configmaps/${name}`, {
-      apiVersion: 'v1',
-      kind: 'ConfigMap',
-      data,
+  for (const [key, content] of Object.entries(objects)) {
+    const [kind = '', name] = key.split('/');
+    const [prefix, apiVersion] = /Set|Deployment/.test(kind) ? ['apis', 'apps/v1'] : ['api', 'v1'];
+    answers.set(`/${prefix}/${apiVersion}/namespaces/sigil/${kind.toLowerCase()}s/${name}`, {
+      apiVersion,
+      kind,
+      ...content,
     });
+  }
   const api = createServer(({ url = '' }, response) => {
     const answer = answers.get(url.replace(/\?.*/, ''));
     response.writeHead(answer ? 200 : 404, { 'content-type': 'application/json' });
@@ -77,7 +91,7 @@ async function endsSupport(t: TestContext, configMaps: Record<string, object>, .
     ],
     { env: { ...process.env, KUBECACHEDIR: temporaryFolder() } },
   );
-  return stdout.includes('legacy_sidecars = false');
+  return stdout;
 }
 
 const identity = { 'sigil-identity': { TRUST_DOMAIN: 'example.org', CLUSTER_NAME: 'main' } };
@@ -110,3 +124,62 @@ test('without access to the cluster, the chart ignores sidecars of 0.2 only if t
       ?.supportsLegacySidecars;
   assert.deepEqual([{}, { legacySidecars: 'ignore' }].map(supports), [true, false]);
 });
+
+const configured = (text: string, type = 'sqlite3') => ({
+  'ConfigMap/sigil-server': { data: { 'server.conf': text } },
+  'ConfigMap/sigil-settings': { data: { DATABASE_TYPE: type } },
+});
+const claim = { 'PersistentVolumeClaim/data-sigil-server-0': {} };
+const filled = { 'Secret/sigil-state': { data: { state: 'AA==' } } };
+const installations = {
+  'a volume': { ...configured('server {'), ...claim },
+  'a volume and an empty Secret': { ...configured('state_secret {'), ...claim },
+  'a volume and an unused Secret': { ...configured('server {'), ...claim, ...filled },
+  'a volume and the Secret': { ...configured('state_secret {'), ...claim, ...filled },
+  'the Secret and an unused volume': {
+    ...configured('state_secret {'),
+    ...claim,
+    ...filled,
+    'Deployment/sigil-server': {},
+  },
+  PostgreSQL: { ...configured('server {', 'postgres'), ...claim },
+  'no storage': {
+    ...configured('server {'),
+    'StatefulSet/sigil-server': { spec: { podManagementPolicy: 'OrderedReady' } },
+  },
+  'an uninstalled volume': claim,
+  'an uninstalled Secret': filled,
+};
+const targets = {
+  volume: 'server.persistence.enabled=true',
+  both: 'server.persistence.secret=true',
+  secret: 'server.persistence.secret=true,server.persistence.enabled=false',
+  postgres: 'postgres.secret=database',
+  none: 'server.persistence.enabled=false',
+};
+
+for (const [name, allowed] of [
+  ['a volume', 'volume both none'],
+  ['a volume and an empty Secret', 'volume both'],
+  ['a volume and an unused Secret', 'volume none'],
+  ['a volume and the Secret', 'volume both secret'],
+  ['the Secret and an unused volume', 'both secret'],
+  ['PostgreSQL', 'postgres none'],
+  ['no storage', 'none'],
+  ['an uninstalled volume', 'volume both postgres none'],
+  ['an uninstalled Secret', 'both secret postgres'],
+] as const) {
+  test(`without consent, the chart moves from ${name} only to: ${allowed}`, async (t) => {
+    const accepted: string[] = [];
+    const change = (values: string) => renderBeside(t, installations[name], '--set', values);
+    for (const [target, values] of Object.entries(targets)) {
+      await change(values).then(
+        () => accepted.push(target),
+        (error: unknown) => assert.match(String(error), /docs\/storage.md.*acceptLoss=true/),
+      );
+    }
+    assert.equal(accepted.join(' '), allowed);
+    const consented = await change(`${targets.secret},server.persistence.acceptLoss=true`);
+    assert.match(consented, /replace_published_root = true/);
+  });
+}

@@ -133,7 +133,15 @@ export class Deployment {
 
   /** Runs a command of the server in its pod. */
   server(...args: readonly string[]): Promise<string> {
-    return this.kubectl('-n', 'sigil', 'exec', 'sigil-server-0', '--', 'sigil-server', ...args);
+    return this.kubectl(
+      '-n',
+      'sigil',
+      'exec',
+      'service/sigil-server',
+      '--',
+      'sigil-server',
+      ...args,
+    );
   }
 
   /** Registers `spiffe://example.org/NAME` for pods with a label. */

@@ -63,6 +63,9 @@ suite('the overlays', { skip: reasonToSkip({ spire: true }), timeout: 1_200_000 
         ...['-n', 'sigil', 'create', 'secret', 'generic', 'sigil-database'],
         `--from-literal=connection_string=${text}`,
       );
+      // As in the manual, this consents to a root other than SPIRE's.
+      await deployed.follow(`kubectl -n spire delete statefulsets,deployments --all --cascade=foreground
+        kubectl -n sigil patch configmap sigil-bundle -p '{"data":null}'`);
       await deployed.apply('overlay/ha');
       await deployed.rolledOut('database', 'deployment/postgres');
       await deployed.rolledOut('sigil', 'statefulset/sigil-server');

@@ -70,8 +70,9 @@ spec:
           ports:
             - { name: grpc, containerPort: 8081 }
             - { name: health, containerPort: 8080 }
+          # A server that waits for its database or for a restore keeps running, and says why.
           startupProbe:
-            httpGet: { path: /ready, port: health }
+            httpGet: { path: /live, port: health }
             periodSeconds: 1
             failureThreshold: 120
           livenessProbe:
@@ -79,7 +80,7 @@ spec:
             periodSeconds: 30
             failureThreshold: 4
           readinessProbe:
-            httpGet: { path: /ready, port: health }
+            httpGet: { path: /serving, port: health }
             periodSeconds: 5
           volumeMounts:
             - { name: config, mountPath: /etc/sigil, readOnly: true }

@@ -54,8 +54,12 @@ server:
   nodeSelector: &linux { kubernetes.io/os: linux }
   # The server's volume. Set storageClass here to use another class than the cluster's default; '' or '-' means no class.
   persistence:
-    # Gives each server a volume. Without one, the CA's keys and the SQLite database are lost with the pod.
+    # Gives each server a volume. Without it and without secret, the CA's keys and the SQLite database are lost with the pod.
     enabled: true
+    # Also keeps the CA's keys and the data in the Secret sigil-state. Without a volume, the server is then a Deployment; see docs/storage.md.
+    secret: false
+    # Consents to a change of storage that loses the state, and lets an empty server replace the published root. Set it for one upgrade.
+    acceptLoss: false
     # The size of a new volume.
     size: 1Gi
   service:
@@ -318,6 +322,7 @@ mesh:
       - topologyKey: kubernetes.io/hostname
         maxSkew: 1
         whenUnsatisfiable: ScheduleAnyway
+        matchLabelKeys: [pod-template-hash]
         labelSelector: { matchLabels: { app.kubernetes.io/name: sigil-webhook } }
     # The requests and limits of the webhook's container.
     resources:

@@ -161,6 +161,8 @@ export const valuesSchema = z.strictObject({
     maintenance: flag,
     persistence: block({
       enabled: flag,
+      secret: flag,
+      acceptLoss: flag,
       size: matching(/^[\d.]+[MGT]i?$/, 'a size such as 500Mi or 2Gi'),
       storageClass: text,
     }),

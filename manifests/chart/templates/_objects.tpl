@@ -63,3 +63,13 @@ annotations: {{- toYaml . | nindent 2 }}
 {{- range $key, $value := $spec }}{{ if not $value }}{{ $_ := unset $spec $key }}{{ end }}{{ end }}
 {{- with $spec }}{{ toYaml . }}{{ end }}
 {{- end }}
+
+{{/* A Deployment replaces the pod of a dead node, and one that never became ready. A StatefulSet does neither. */}}
+{{- define "sigil.serverKind" }}
+{{- if and .Values.server.persistence.secret (not .Values.server.persistence.enabled) }}Deployment{{ else }}StatefulSet{{ end }}
+{{- end }}
+
+{{/* A server's pod, for kubectl. */}}
+{{- define "sigil.serverPod" }}
+{{- eq (include "sigil.serverKind" .) "Deployment" | ternary "deployment/sigil-server" "sigil-server-0" }}
+{{- end }}

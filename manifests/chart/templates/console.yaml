@@ -7,8 +7,13 @@ metadata:
   {{- include "sigil.namespaced" . | nindent 2 }}
 spec:
   # One pod, because it keeps the sessions. It is needed most when the server is not ready.
+  {{- if eq (include "sigil.serverKind" .) "StatefulSet" }}
   selector: { statefulset.kubernetes.io/pod-name: sigil-server-0 }
   publishNotReadyAddresses: true
+  {{- else }}
+  # The pod of a dead node stays beside its successor, so only a ready one counts.
+  selector: { app.kubernetes.io/name: sigil-server }
+  {{- end }}
   ports:
     - { name: http, port: 80, targetPort: console }
 {{- end }}

@@ -26,7 +26,7 @@ spec:
             - exec
             - --namespace={{ .Release.Namespace }}
             - --container=sigil-server
-            - sigil-server-0
+            - {{ include "sigil.serverPod" . }}
             - --
             - sigil-server
             - enrollment
@@ -56,6 +56,12 @@ metadata:
   name: sigil-profile
   {{- include "sigil.namespaced" . | nindent 2 }}
 rules:
+  {{- if eq (include "sigil.serverKind" .) "Deployment" }}
+  # The pod has no fixed name. The policy admits only the container sigil-server.
+  - { apiGroups: [apps], resources: [deployments], resourceNames: [sigil-server], verbs: [get] }
+  - { apiGroups: [''], resources: [pods], verbs: [get, list, watch] }
+  - { apiGroups: [''], resources: [pods/exec], verbs: [create, get] }
+  {{- else }}
   - apiGroups: ['']
     resources: [pods]
     resourceNames: [sigil-server-0]
@@ -65,6 +71,7 @@ rules:
     resources: [pods/exec]
     resourceNames: [sigil-server-0]
     verbs: [create, get]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -52,6 +52,18 @@ rules:
     resources: [configmaps]
     resourceNames: [sigil-bundle]
     verbs: [get, patch]
+  {{- if and .Values.server.enabled .Values.server.persistence.secret }}
+  - apiGroups: ['']
+    resources: [secrets]
+    resourceNames: [sigil-state, sigil-state-traffic]
+    verbs: [get, patch]
+  {{- end }}
+  {{- if not .Values.registration.enabled }}
+  # `k8s check` compares the agents' pods with the agents that have attested.
+  - apiGroups: ['']
+    resources: [pods]
+    verbs: [list]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

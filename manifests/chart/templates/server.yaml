@@ -1,6 +1,7 @@
 {{- $server := .Values.server }}
 {{- $hasVault := eq (include "sigil.keyManager" .) "hashicorp_vault" }}
-{{- $needsPodName := ($server.keyManager).identifier | default "" | contains "${POD_NAME}" }}
+{{- $needsPodName := or $server.persistence.secret (($server.keyManager).identifier | default "" | contains "${POD_NAME}") }}
+{{- $kind := include "sigil.serverKind" . }}
 {{- /* The restore steps in docs/helm.md tell the maintenance pod from the server's pod by this label. */}}
 {{- $podLabels := dict }}
 {{- if $server.maintenance }}{{ $podLabels = dict "app.kubernetes.io/component" "maintenance" }}{{ end }}
@@ -40,12 +41,18 @@ spec:
     matchLabels: { app.kubernetes.io/name: sigil-server }
 ---
 apiVersion: apps/v1
-kind: StatefulSet
+kind: {{ $kind }}
 metadata:
   name: sigil-server
   {{- include "sigil.namespaced" . | nindent 2 }}
 spec:
+  {{- if eq $kind "Deployment" }}
+  # Recreate would wait for the pod of a dead node. A new server ends the writes of the old one.
+  strategy:
+    rollingUpdate: { maxSurge: 0, maxUnavailable: 1 }
+  {{- else }}
   serviceName: sigil-server
+  {{- end }}
   {{- if .Values.ha.enabled }}
   replicas: {{ .Values.ha.replicas | default 2 }}
   podManagementPolicy: Parallel
@@ -87,6 +94,11 @@ spec:
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
             {{- end }}
+            {{- if $server.persistence.secret }}
+            - name: POD_UID
+              valueFrom:
+                fieldRef: { fieldPath: metadata.uid }
+            {{- end }}
             {{- with .Values.postgres.secret }}
             - name: DATABASE
               valueFrom:
@@ -107,8 +119,9 @@ spec:
             - { name: metrics, containerPort: 9988 }
             {{- end }}
           {{- if not $server.maintenance }}
+          # A server that waits for its database or for a restore keeps running, and says why.
           startupProbe:
-            httpGet: { path: /ready, port: health }
+            httpGet: { path: /live, port: health }
             periodSeconds: 1
             failureThreshold: 120
           livenessProbe:
@@ -116,7 +129,7 @@ spec:
             periodSeconds: 30
             failureThreshold: 4
           readinessProbe:
-            httpGet: { path: /ready, port: health }
+            httpGet: { path: /serving, port: health }
             periodSeconds: 5
           {{- end }}
           volumeMounts:

@@ -8,6 +8,12 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../../base
+configMapGenerator:
+  - name: sigil-server
+    namespace: sigil
+    behavior: replace
+    files:
+      - server.conf
 images:
   - name: sigil.invalid/sigil-agent
     newName: sigil-agent

@@ -3,6 +3,9 @@
 {{- if and .ha.enabled (not .postgres.secret) }}
 {{- fail "ha.enabled: needs postgres.secret, because SQLite serves one server" }}
 {{- end }}
+{{- if and .server.persistence.secret .postgres.secret }}
+{{- fail "server.persistence.secret: is for SQLite, and excludes postgres.secret" }}
+{{- end }}
 {{- if and .ha.replicas (not .ha.enabled) }}
 {{- fail "ha.replicas: needs ha.enabled, or there is one server" }}
 {{- end }}
@@ -32,8 +35,11 @@
 {{- if and $identifier (not $keyServices) }}
 {{- fail "server.keyManager.identifier: needs vault.address or awsKms.region" }}
 {{- end }}
-{{- if and $keyServices (not (or $identifier .server.persistence.enabled)) }}
+{{- if and $keyServices (not (or $identifier .server.persistence.enabled .server.persistence.secret)) }}
 {{- fail "server.keyManager.identifier: is required without server.persistence.enabled, or each new pod leaves its keys behind" }}
+{{- end }}
+{{- if and (eq (include "sigil.serverKind" $) "Deployment") (contains "${POD_NAME}" $identifier) }}
+{{- fail "server.keyManager.identifier: without a volume each pod has a new name, so write sigil-server-0 in place of ${POD_NAME}" }}
 {{- end }}
 {{- if and .ha.enabled $identifier (not (contains "${POD_NAME}" $identifier)) }}
 {{- fail "server.keyManager.identifier: with ha.enabled, must contain ${POD_NAME}, or the servers replace each other's keys" }}
@@ -42,7 +48,7 @@
 {{- if and .ha.enabled .server.enabled (not (or .server.persistence.enabled $upstreams $identifier .server.extraPlugins)) }}
 {{- fail "ha.enabled: needs server.persistence.enabled or an upstream authority, or each new pod signs with a root that nobody trusts yet" }}
 {{- end }}
-{{- if and .server.maintenance (not (or .server.persistence.enabled .postgres.secret)) }}
+{{- if and .server.maintenance (not (or .server.persistence.enabled .server.persistence.secret .postgres.secret)) }}
 {{- fail "server.maintenance: needs server.persistence.enabled, or what you restore ends with the pod" }}
 {{- end }}
 {{- if not (or .server.enabled .agent.serverAddress) }}
@@ -88,22 +94,5 @@
 {{- $distinct := .registration.settings.account_id_template | default "" | contains ".ClusterName" }}
 {{- if and .clusters .registration.enabled (dig "service_accounts" true .registration.settings) (not (or $distinct .registration.sharedIdentities)) }}
 {{- fail "clusters: needs .ClusterName in registration.settings.account_id_template, or registration.sharedIdentities" }}
-{{- end }}
-{{- end }}
-
-{{- /* Kubernetes would refuse this too, but after the agents were changed. */}}
-{{- with and .Values.server.enabled (lookup "apps/v1" "StatefulSet" .Release.Namespace "sigil-server") }}
-{{- $rule := printf "cannot change in place. First: kubectl -n %s delete statefulset sigil-server --cascade=foreground" $.Release.Namespace }}
-{{- if or (ne (eq .spec.podManagementPolicy "Parallel") $.Values.ha.enabled) (eq (empty .spec.volumeClaimTemplates) $.Values.server.persistence.enabled) }}
-{{- fail (print "ha.enabled, server.persistence.enabled: " $rule) }}
-{{- end }}
-{{- range .spec.volumeClaimTemplates }}
-{{- $wanted := $.Values.server.persistence }}{{ $size := .spec.resources.requests.storage }}
-{{- /* Kubernetes stores 1024Mi as 1Gi, so only sizes of one unit are compared. */}}
-{{- $isResized := and (ne $size $wanted.size) (eq (trimAll "0123456789" $size) (trimAll "0123456789" $wanted.size)) }}
-{{- $class := eq (toString $wanted.storageClass) "-" | ternary "" $wanted.storageClass }}
-{{- if or $isResized (ne (toJson .spec.storageClassName) (toJson $class)) }}
-{{- fail (print "server.persistence.size, server.persistence.storageClass: count for new volumes only, and " $rule) }}
-{{- end }}
 {{- end }}
 {{- end }}

@@ -11,7 +11,7 @@ metadata:
   name: sigil-test
   {{- include "sigil.namespaced" . | nindent 2 }}
 rules:
-  - { apiGroups: [apps], resources: [statefulsets, daemonsets], verbs: [get] }
+  - { apiGroups: [apps], resources: [{{ include "sigil.serverKind" . | lower }}s, daemonsets], verbs: [get] }
   - { apiGroups: [''], resources: [pods], verbs: [get, list, watch] }
   - { apiGroups: [''], resources: [pods/exec], verbs: [create, get] }
 ---
@@ -44,6 +44,6 @@ spec:
     - name: check
       {{- include "sigil.container" (list $ $.Values.kubectl) | nindent 6 }}
       args:
-        [exec, {{ eq . "server" | ternary "statefulset" "daemonset" }}/sigil-{{ . }}, --container=sigil-{{ . }}, --,
+        [exec, {{ eq . "server" | ternary (include "sigil.serverKind" $ | lower) "daemonset" }}/sigil-{{ . }}, --container=sigil-{{ . }}, --,
          sigil-{{ . }}, k8s, check, -config, /etc/sigil/{{ . }}.conf, -expandEnv]
 {{- end }}
