@@ -160,7 +160,7 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
       await sh(`sed 's/mode: Audit/mode: Enforce/' ${file} | kubectl apply -f -`);
       const explain = (from: string, to: string) => () =>
         sh(
-          `kubectl -n sigil exec sigil-server-0 -- sigil-server mesh explain -from ${from} -to ${to} || true`,
+          `kubectl -n sigil exec service/sigil-server -- sigil-server mesh explain -from ${from} -to ${to} || true`,
         );
       await waitForMatch(explain('shop/orders', 'shop/orders'), /denied/);
       const call = (from: string) =>
@@ -508,7 +508,7 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
       // An agent knows only the accounts of pods on its own node.
       await startPod('known');
       await underLoad(t, async () => {
-        await sh('kubectl -n sigil scale statefulset sigil-server --replicas=0');
+        await sh('kubectl -n sigil scale deployment sigil-server --replicas=0');
         try {
           await gone('sigil', 'app.kubernetes.io/name=sigil-server');
           const { horizons } = JSON.parse(await sigil.agent('status', '-output', 'json')) as {
@@ -523,9 +523,9 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
           await startPod('late');
           assert.match(await get('bank', 'late', 'ledger'), /answer/);
         } finally {
-          await sh('kubectl -n sigil scale statefulset sigil-server --replicas=1');
+          await sh('kubectl -n sigil scale deployment sigil-server --replicas=1');
         }
-        await ready('sigil', 'statefulset/sigil-server');
+        await ready('sigil', 'deployment/sigil-server');
       });
     });
 

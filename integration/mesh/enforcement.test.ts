@@ -104,7 +104,7 @@ suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000
     writeFileSync(file, JSON.stringify(enforcingPolicy('shop/orders', { serviceAccount: 'x' })));
     assert.match(
       await withContexts(`sigil policy check -n shop -f ${file} 2>&1 || echo "code $?"`),
-      /^Using sigil\/sigil-server-0 in context [^]*would be denied: [1-9][^]*code 1\n$/,
+      /^Using sigil\/sigil-server-\S+ in context [^]*would be denied: [1-9][^]*code 1\n$/,
     );
     assert.match(await sh('sigil k8s check || true'), /\d+ missing, \d+ to look at, \d+ fine/);
   });
@@ -182,13 +182,13 @@ suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000
   test('sigil console forwards a link that signs in, and leaves no process in the pod', async () => {
     assert.match(await sh('sigil console 2>&1 || true'), /console\.enabled=true/);
     await sh(`helm upgrade sigil manifests/chart -n sigil --reuse-values --set console.enabled=true --force-conflicts
-      kubectl -n sigil rollout status statefulset/sigil-server --timeout=300s`);
+      kubectl -n sigil rollout status deployment/sigil-server --timeout=300s`);
     const page = await sh(`cd ${sigil.cluster.folder}; : >console.out
       sigil console >console.out & trap 'pkill -P $!' EXIT
       until link=$(grep -o 'http:.*' console.out); do kill -0 $!; sleep 0.1; done
       curl -sSfL -b /dev/null "$link"`);
     assert.match(page, /<title>[^<]*Sigil[^]*\/traffic/);
-    const linked = `kubectl -n sigil exec sigil-server-0 -c console -- sh -c 'grep -la "por[t]=0" /proc/*/cmdline || true'`;
+    const linked = `kubectl -n sigil exec service/sigil-server -c console -- sh -c 'grep -la "por[t]=0" /proc/*/cmdline || true'`;
     await eventually('the second console has ended', async () => when((await sh(linked)) === ''));
   });
 });

@@ -70,7 +70,7 @@ export function testOutsideCallers(deployment: () => Deployment): void {
     writeFileSync(workspace.path('report.yaml'), JSON.stringify(machine));
     await sh(`'${helmPath()}' upgrade sigil manifests/chart -n sigil --reuse-values --force-conflicts \
         -f ${workspace.path('values.json')} --set-file mesh.workloads.report=${workspace.path('report.yaml')}
-      kubectl -n sigil rollout status statefulset/sigil-server --timeout=400s`);
+      kubectl -n sigil rollout status deployment/sigil-server --timeout=400s`);
   }
 
   async function addMachine(name: keyof typeof addresses): Promise<VirtualMachine> {
@@ -91,7 +91,7 @@ export function testOutsideCallers(deployment: () => Deployment): void {
 
   const takeBundleOfPartner = async () =>
     sh(
-      `kubectl -n sigil exec -i sigil-server-0 -- sigil-server bundle set -id spiffe://partner.test <<'END'\n${await far.bundlePem()}\nEND`,
+      `kubectl -n sigil exec -i service/sigil-server -- sigil-server bundle set -id spiffe://partner.test <<'END'\n${await far.bundlePem()}\nEND`,
     );
 
   after(() => workspace.dispose());
@@ -151,7 +151,10 @@ export function testOutsideCallers(deployment: () => Deployment): void {
     'outside: a changed MeshWorkload applies without a restart of the server',
     async (t) => {
       await machineHasJoined(t);
-      const uid = () => sh('kubectl -n sigil get pod sigil-server-0 -o jsonpath={.metadata.uid}');
+      const uid = () =>
+        sh(
+          'kubectl -n sigil get pod -l app.kubernetes.io/name=sigil-server -o jsonpath={.items[*].metadata.uid}',
+        );
       const first = await uid();
       // No policy selects it any more.
       await upgrade(reportOf({ app: 'renamed' }));
