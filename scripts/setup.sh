@@ -46,6 +46,7 @@ peer vault 'Vault (conda-forge)' 'bash scripts/setup-vault.sh'
 peer helm 'Helm (conda-forge or Go)' 'bash scripts/setup-helm.sh'
 peer linters 'ShellCheck and selene (conda-forge)' 'bash scripts/setup-linters.sh'
 peer h2load 'h2load (unpacked from Debian)' 'bash scripts/setup-h2load.sh'
+peer promtool 'promtool (unpacked from Debian)' 'bash scripts/setup-promtool.sh'
 peer moto 'moto, a mock of AWS (pip)' 'bash scripts/setup-moto.sh'
 
 peers_of() {
@@ -63,6 +64,7 @@ peers_of() {
     mesh) echo mesh-tools envoy ;;
     mesh:clients) echo mesh-tools envoy clients ;;
     mesh:cluster) echo docker images kubeadm envoy helm mesh-tools apps ;;
+    drills) echo docker images kubeadm envoy helm mesh-tools promtool ;;
     platforms) echo docker kubeadm cilium envoy helm mesh-tools kernels ;;
     gateways) echo docker kubeadm envoy helm gateways ;;
     console) echo docker kubeadm envoy helm chromium ;;

@@ -14,7 +14,7 @@ const meshSuites = [
   'platforms',
   'gateways',
 ];
-const clusterSuites = ['kubernetes', 'mesh:cluster', 'console', 'platforms', 'gateways'];
+const clusterSuites = ['kubernetes', 'mesh:cluster', 'console', 'drills', 'platforms', 'gateways'];
 
 /** The first row that matches a path names its suites, apart from `check` and `unit`. A path without a row selects all. */
 const rows: readonly (readonly [glob: string, suites: readonly string[]])[] = [
@@ -29,6 +29,7 @@ const rows: readonly (readonly [glob: string, suites: readonly string[]])[] = [
   ['{server/console,integration/console}/**', ['console', 'compose', 'local']],
   ['server/takeover/**', ['spire', 'postgres', 'clouds']],
   ['server/{vault,keyservice}/**', ['spire', 'clouds', 'kubernetes']],
+  ['{integration/drills/**,docs/{storage,outages}.md}', ['drills']],
   ['simulation/**', ['simulation']],
 ];
 

@@ -1,0 +1,137 @@
+import assert from 'node:assert/strict';
+import { after, before, suite, test } from 'node:test';
+import { readPage } from '../harness/page.ts';
+import { eventually, when } from '../harness/poll.ts';
+import { prerequisite } from '../harness/prerequisite.ts';
+import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
+import { assertAlert } from './alerts.ts';
+import { Drill } from './drill.ts';
+
+const skip = reasonToSkip({ like: 'kubeadm' });
+const [move = ''] = readPage('docs/storage.md').commandsOf('From a volume to the Secret');
+const [fillSecret, ...dropVolume] = move.split('\n');
+const servers = 'app.kubernetes.io/name=sigil-server';
+
+suite('a server that keeps its state in a Secret', { skip, timeout: 2_400_000 }, () => {
+  let drill: Drill;
+  before(async () => {
+    drill = await Drill.start();
+    await drill.install();
+  });
+  after(() => drill.stop());
+
+  const isFilled = prerequisite(
+    'an installation of 0.4 may not drop its volume before it has filled the Secret',
+    (t) =>
+      drill.underTraffic(t, async () => {
+        await assert.rejects(drill.sh(dropVolume[0]), /only on its volume.*acceptLoss/);
+        await drill.upgrade();
+        await drill.sh(fillSecret);
+      }),
+  );
+
+  test('the server survives the loss of its volume', async (t) => {
+    await isFilled(t);
+    await drill.underTraffic(t, async () => {
+      await drill.sh(readPage('docs/outages.md').commandsOf('A lost volume')[0]);
+      await eventually('a new server has loaded the Secret', () =>
+        drill.sh('kubectl -n sigil logs sigil-server-0 | grep "Loaded the state"'),
+      );
+    });
+    await drill.assertSameState();
+  });
+
+  const isMoved = prerequisite(
+    'the installation drops its volume and keeps its state',
+    async (t) => {
+      await isFilled(t);
+      await drill.underTraffic(t, () => drill.sh(dropVolume.join('\n')));
+      await drill.assertSameState();
+      await drill.sh('helm test sigil -n sigil');
+    },
+  );
+
+  test('a running server fills a deleted Secret again, and refuses changes until then', async (t) => {
+    await isMoved(t);
+    await drill.underTraffic(t, async () => {
+      await drill.sh('kubectl -n sigil delete secret sigil-state');
+      await assert.rejects(
+        drill.sh('sigil unblock spiffe://example.org/ns/shop/sa/blocked'),
+        /unable to write the Secret/,
+      );
+      await drill.untilCheck(/missing +a state Secret.*\n.*not found\n.*helm upgrade[^]*FAILED/);
+      await assertAlert(drill.sigil, 'SigilStateSecretNotWritable');
+      await drill.set('');
+    });
+  });
+
+  test('helm rollback brings the server back after an upgrade to a missing image', async (t) => {
+    await isMoved(t);
+    await drill.underTraffic(t, async () => {
+      await drill.set('--set server.image.tag=missing');
+      await drill.untilCheck(/cannot get its image.*helm rollback[^]*FAILED/);
+      await assertAlert(drill.sigil, 'SigilNoServer');
+      await drill.sh('helm rollback sigil -n sigil --wait');
+    });
+    await drill.assertSameState();
+  });
+
+  test("a new pod gets its identity after the server's node dies, and the old server ends when it returns", async (t) => {
+    await isMoved(t);
+    await drill.underTraffic(
+      t,
+      async () => {
+        await drill.loseServerNode();
+        const diedAtMs = Date.now();
+        await assertAlert(drill.sigil, 'SigilNoServer');
+        await drill.allow('near', 'far', 'blocked', 'late');
+        await drill.startCaller('late', 'n1');
+        await drill.sh('kubectl wait node/n2 --for=condition=Ready=Unknown --timeout=300s');
+        await drill.untilCheck(/node.* does not answer/);
+        await drill.untilCalls('late', 'answered');
+        t.diagnostic(
+          `from the node's death to a new pod's first call: ${Math.round((Date.now() - diedAtMs) / 1000)} s`,
+        );
+        assert.match(
+          await drill.sh('sigil policy suggest -n shop 2>&1'),
+          /the server was replaced before/,
+        );
+
+        const holder = () =>
+          drill.sh('kubectl -n sigil get secret sigil-state -o jsonpath={.data.holder}');
+        const successor = await holder();
+        await drill.returnNode();
+        await eventually('the old pod is gone', async () =>
+          when(
+            (await drill.sh(`kubectl -n sigil get pods -l ${servers} -o name | wc -l`)) === '1\n',
+          ),
+        );
+        assert.equal(await holder(), successor);
+        await drill.untilCheck(/agents that are connected: 2/);
+        await drill.untilCalls('far', 'answered');
+      },
+      'far',
+    );
+    await drill.assertSameState();
+  });
+
+  test('a backup restores the state after the loss of the Secret and the server', async (t) => {
+    await isMoved(t);
+    await drill.backUp();
+    await drill.underTraffic(t, async () => {
+      await drill.sh(
+        `kubectl -n sigil delete secret sigil-state; kubectl -n sigil delete pods -l ${servers}`,
+      );
+      await drill.set('');
+      await drill.untilCheck(/the server has no valid root.*Restore a backup[^]*FAILED/);
+      await drill.sh(readPage('docs/helm.md').commandsOf('Back up and restore').slice(1).join(''));
+    });
+    await drill.assertSameState();
+  });
+
+  test('the installation moves from the Secret to PostgreSQL and keeps its state', async (t) => {
+    await isMoved(t);
+    await drill.underTraffic(t, () => drill.moveToPostgres());
+    await drill.assertSameState();
+  });
+});
