@@ -112,7 +112,7 @@ function recorder(refuses = '') {
   };
   return {
     calls,
-    host: { clock: new FakeClock(), connect: () => ({ apply: call, mergePatch: call }) },
+    host: { clock: new FakeClock(), connect: () => ({ get: call, apply: call, mergePatch: call }) },
   };
 }
 
