@@ -375,3 +375,37 @@ tests:
               summary: 'Without a server the first workload on a:1 has lost its identity'
               description: 'Bring a server back, or its way to the agent, before that.'
       - { eval_time: 60m, alertname: SigilIdentitiesRunOut, exp_alerts: [] }
+  - name: 'the alerts for the root and the state Secret outlast a restart, and end with the failure'
+    interval: 1m
+    input_series:
+      - series: 'spire_server_root_missing{instance="s:1"}'
+        values: '1x5 stale _ 1x5 0'
+      - series: 'spire_server_state_secret_writable{instance="s:1"}'
+        values: '0x5 stale _ 0x5 1'
+      - series: 'spire_server_state_secret_used_ratio{instance="s:1"}'
+        values: '0.8x13 0.79'
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: SigilRootMissing
+        exp_alerts:
+          - exp_labels: { instance: 's:1', severity: 'critical' }
+            exp_annotations:
+              summary: 'The server s:1 has lost the root that agents trust'
+              description: 'It signs nothing. Restore a backup, or accept a new root.'
+      - { eval_time: 14m, alertname: SigilRootMissing, exp_alerts: [] }
+      - eval_time: 7m
+        alertname: SigilStateSecretNotWritable
+        exp_alerts:
+          - exp_labels: { instance: 's:1', severity: 'critical' }
+            exp_annotations:
+              summary: 'The server s:1 cannot write its state Secret'
+              description: 'New keys, bans and blocks are refused. `sigil k8s check` names the cause.'
+      - { eval_time: 14m, alertname: SigilStateSecretNotWritable, exp_alerts: [] }
+      - eval_time: 7m
+        alertname: SigilStateSecretFull
+        exp_alerts:
+          - exp_labels: { instance: 's:1', severity: 'warning' }
+            exp_annotations:
+              summary: 'The state Secret of s:1 is 80% full'
+              description: 'At 100%, new entries and tokens are refused. Move to PostgreSQL.'
+      - { eval_time: 14m, alertname: SigilStateSecretFull, exp_alerts: [] }

@@ -112,6 +112,29 @@ groups:
           summary: The server {{ $labels.instance }} cannot write to its datastore
           description: Known agents are served up to datastore_outage_limit. The server's log names the cause, such as a full disk.
 
+      - alert: SigilRootMissing
+        expr: last_over_time(spire_server_root_missing[5m]) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The server {{ $labels.instance }} has lost the root that agents trust
+          description: It signs nothing. Restore a backup, or accept a new root.
+
+      - alert: SigilStateSecretNotWritable
+        expr: last_over_time(spire_server_state_secret_writable[5m]) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The server {{ $labels.instance }} cannot write its state Secret
+          description: New keys, bans and blocks are refused. `sigil k8s check` names the cause.
+
+      - alert: SigilStateSecretFull
+        expr: spire_server_state_secret_used_ratio >= 0.8
+        labels: { severity: warning }
+        annotations:
+          summary: The state Secret of {{ $labels.instance }} is {{ $value | humanizePercentage }} full
+          description: At 100%, new entries and tokens are refused. Move to PostgreSQL.
+
       - alert: SigilSigningSlow
         expr: |
           histogram_quantile(0.99, sum by (instance, le) (
