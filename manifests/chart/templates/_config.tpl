@@ -1,10 +1,15 @@
 {{/* The variables of both configurations. */}}
 {{- define "sigil.settings" -}}
+{{ include "sigil.sharedSettings" . }}
+DATABASE_TYPE: {{ empty .Values.postgres.secret | ternary "sqlite3" "postgres" }}
+DATABASE: /var/lib/sigil/datastore.sqlite3
+{{- end }}
+
+{{/* Those that replace pods. The agents must keep running while the server moves to another database. */}}
+{{- define "sigil.sharedSettings" -}}
 TRUST_DOMAIN: {{ quote .Values.trustDomain }}
 CLUSTER_NAME: {{ quote .Values.clusterName }}
 SERVER_ADDRESS: {{ .Values.agent.serverAddress | default (printf "sigil-server.%s.svc" .Release.Namespace) | quote }}
-DATABASE_TYPE: {{ empty .Values.postgres.secret | ternary "sqlite3" "postgres" }}
-DATABASE: /var/lib/sigil/datastore.sqlite3
 {{- end }}
 
 {{/* (list ROOT PROGRAM) */}}
@@ -14,7 +19,7 @@ DATABASE: /var/lib/sigil/datastore.sqlite3
 
 {{/* (list ROOT PROGRAM): replaces the pods when their configuration changes. */}}
 {{- define "sigil.checksum" }}
-{{- print (include "sigil.settings" (first .)) (include "sigil.config" .) | sha256sum }}
+{{- print (include "sigil.sharedSettings" (first .)) (include "sigil.config" .) | sha256sum }}
 {{- end }}
 
 {{/* The name of the server's key manager. The values of an earlier release have no server.keyManager. */}}

@@ -105,7 +105,7 @@ spec:
     matchLabels: { app.kubernetes.io/name: sigil-webhook }
   template:
     metadata:
-      {{- include "sigil.podMetadata" (list . $webhook "sigil-webhook" (dict "checksum/config" (include "sigil.settings" . | sha256sum))) | nindent 6 }}
+      {{- include "sigil.podMetadata" (list . $webhook "sigil-webhook" (dict "checksum/config" (include "sigil.sharedSettings" . | sha256sum))) | nindent 6 }}
     spec:
       serviceAccountName: sigil-webhook
       {{- if $webhook.hostNetwork }}
