@@ -31,7 +31,7 @@ async function checkSync(socketPath: string | undefined, io: CliIo): Promise<Fin
     return warning(what, `not checked: ${messageOf(error)}`, 'start the agent');
   }
   if (status.state === 'active' && status.sync_error === '') return ok(what);
-  const cause = status.sync_error || status.state_error || `the agent is ${status.state}`;
+  const cause = status.state_error || status.sync_error || `the agent is ${status.state}`;
   const fix = cause.includes('unknown authority')
     ? "the server has another root: restore the server's backup, or restart all agents to accept that root"
     : 'run "sigil k8s check", which examines the server; see docs/outages.md';

@@ -31,6 +31,7 @@ interface ServerVerification {
 export class TlsChannelCredentials extends ChannelCredentials implements ConnectErrorSource {
   readonly #options: ServerVerification;
   #error: SpiffeError | undefined;
+  #isErrorOfLastAttempt = false;
 
   constructor(options: ServerVerification) {
     super();
@@ -39,6 +40,8 @@ export class TlsChannelCredentials extends ChannelCredentials implements Connect
 
   /** Returns the original error. grpc-js reports only the text of a connection failure. */
   find(details: string): SpiffeError | undefined {
+    // A balancer that was created during a reconnect backoff has no text.
+    if (this.#isErrorOfLastAttempt && details.includes('Last error: null')) return this.#error;
     return this.#error !== undefined && details.includes(this.#error.message)
       ? this.#error
       : undefined;
@@ -58,6 +61,7 @@ export class TlsChannelCredentials extends ChannelCredentials implements Connect
       connect: (socket) => this.#secure(socket),
       // grpc-js calls this just before each TCP connect.
       waitForReady: () => {
+        this.#isErrorOfLastAttempt = false;
         limitConnectTime(port, clock);
         return Promise.resolve();
       },
@@ -77,6 +81,7 @@ export class TlsChannelCredentials extends ChannelCredentials implements Connect
     } catch (error) {
       secured.destroy();
       this.#error = error instanceof SpiffeError ? error : unexpected(error);
+      this.#isErrorOfLastAttempt = true;
       throw this.#error;
     }
     this.#options.onVerified();
