@@ -22,8 +22,9 @@ export async function guardPublishedRoot(
   const signal = context.ending ?? context.lifecycle.signal;
   const unreadable = (error: unknown) =>
     log.warn('Failed to read a published bundle; a new root will replace it', { error });
+  let logged;
   // Another server of the same database may be the one that has just published.
-  for (let logged; !hasRoot(); await clock.sleep(retryMs, signal)) {
+  while (!hasRoot()) {
     const at = { trustDomain, nowMs: clock.now(), signal };
     const reason = await findReasonToWait(copies, at, unreadable);
     if (reason === undefined || hasRoot()) break;
@@ -31,6 +32,7 @@ export async function guardPublishedRoot(
     context.waitingFor?.(`${reason}. ${remedy}`);
     if (reason !== logged) log.error(`Refusing to create a new root. ${remedy}`, { reason });
     logged = reason;
+    await clock.sleep(retryMs, signal);
   }
   missing.set(0);
 }

@@ -69,7 +69,7 @@ async function checkAgents(config: ServerConfig, client: RpcClient, host: CheckH
     ? await client.call(meshService.CheckCluster, { cluster: cluster ?? '' })
     : undefined;
   const nowMs = host.clock.now();
-  const valid = agents.filter((one) => Number(one.x509svid_expires_at) * 1000 > nowMs);
+  const valid = agents.filter((one) => one.x509svid_expires_at * 1000 > nowMs);
   const known = {
     attested: valuesOf(valid, 'agent_node_name:'),
     banned: valuesOf(

@@ -3,7 +3,7 @@ import type { Connection } from './connection.ts';
 type Cell = string | number | null | { readonly hex: string };
 
 /** Rows in a form that JSON can hold. Each column is a list, which compresses better than a list of rows. */
-export type Columns = Readonly<Record<string, readonly Cell[]>>;
+type Columns = Readonly<Record<string, readonly Cell[]>>;
 
 /** Rows by the name of their table. */
 export type Tables = Readonly<Record<string, Columns>>;
