@@ -40,6 +40,9 @@ node scripts/checks/folder-cycles.ts "$cruised"
 step 'generated code'
 bash scripts/generate-proto.sh --check
 
+step 'golden files'
+node integration/mesh/golden/write.ts --check
+
 step 'reference pages'
 node scripts/generate/reference.ts --check
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Generates proto/gen from the vendored .proto files, so that builds need neither protoc nor the network. With --check
-# it generates into a temporary directory and fails if proto/gen differs.
+# Generates proto/gen from the vendored .proto files and the pinned Envoy, so that builds need neither protoc nor the network.
+# With --check it generates into a temporary directory and fails if proto/gen differs.
 # shellcheck disable=SC2046 # Lists of our own file names are split into arguments.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -22,6 +22,8 @@ generate() {
   module "$out" server-registrar proto sigil/server/v1/registrar.proto
   module "$out" server-mesh proto sigil/server/v1/mesh.proto
   module "$out" server-console proto sigil/server/v1/console.proto
+  node scripts/proto/envoy.ts "$(SIGIL_ENVOY='' bash scripts/setup-envoy.sh)" "$out"
+  rm "$out/envoy-mesh.proto"
   module "$out" envoy-mesh proto envoy/extract/mesh.proto
   module "$out" spire-plugins proto $(cd proto && find spire/plugin spire/hostservice spire/service -name '*.proto' | LC_ALL=C sort)
   module "$out" goplugin proto sigil/goplugin/v1/goplugin.proto

@@ -51,7 +51,7 @@ peer moto 'moto, a mock of AWS (pip)' 'bash scripts/setup-moto.sh'
 
 peers_of() {
   case $1 in
-    check) echo helm linters ;;
+    check) echo helm linters envoy ;;
     gate) echo docker kubeadm envoy helm mesh-tools postgres ;;
     unit | slow | simulation | fuzz*) ;;
     postgres) echo postgres pgbouncer ;;

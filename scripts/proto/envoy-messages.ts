@@ -1,0 +1,85 @@
+// Lists the messages of Envoy's API that Sigil uses. After a change, run `npm run generate`.
+
+/** Sigil writes these, and any message that their fields lead to. */
+export const written = [
+  'envoy.config.bootstrap.v3.Bootstrap',
+  'envoy.config.cluster.v3.Cluster',
+  'envoy.config.core.v3.TypedExtensionConfig',
+  'envoy.config.listener.v3.FilterChain',
+  'envoy.config.listener.v3.Listener',
+  'envoy.config.overload.v3.ScaleTimersOverloadActionConfig',
+  ...[
+    'access_loggers.filters.cel.v3.ExpressionFilter',
+    'access_loggers.grpc.v3.TcpGrpcAccessLogConfig',
+    'access_loggers.stats.v3.Config',
+    'bootstrap.internal_listener.v3.InternalListener',
+    'clusters.dns.v3.DnsCluster',
+    'filters.http.buffer.v3.Buffer',
+    'filters.http.credential_injector.v3.CredentialInjector',
+    'filters.http.header_mutation.v3.HeaderMutation',
+    'filters.http.health_check.v3.HealthCheck',
+    'filters.http.lua.v3.Lua',
+    'filters.http.lua.v3.LuaPerRoute',
+    'filters.http.rbac.v3.RBAC',
+    'filters.http.router.v3.Router',
+    'filters.listener.original_dst.v3.OriginalDst',
+    'filters.listener.set_filter_state.v3.Config',
+    'filters.listener.tls_inspector.v3.TlsInspector',
+    'filters.network.http_connection_manager.v3.HttpConnectionManager',
+    'filters.network.set_filter_state.v3.Config',
+    'filters.network.tcp_proxy.v3.TcpProxy',
+    'http.early_header_mutation.header_mutation.v3.HeaderMutation',
+    'http.header_formatters.preserve_case.v3.PreserveCaseFormatterConfig',
+    'http.injected_credentials.generic.v3.Generic',
+    'matching.common_inputs.network.v3.ApplicationProtocolInput',
+    'matching.common_inputs.network.v3.DestinationIPInput',
+    'matching.common_inputs.network.v3.DestinationPortInput',
+    'matching.common_inputs.network.v3.FilterStateInput',
+    'matching.common_inputs.network.v3.SourceIPInput',
+    'matching.common_inputs.network.v3.TransportProtocolInput',
+    'matching.input_matchers.ip.v3.Ip',
+    'network.dns_resolver.cares.v3.CaresDnsResolverConfig',
+    'path.match.uri_template.v3.UriTemplateMatchConfig',
+    'resource_monitors.downstream_connections.v3.DownstreamConnectionsConfig',
+    'resource_monitors.fixed_heap.v3.FixedHeapConfig',
+    'transport_sockets.internal_upstream.v3.InternalUpstreamTransport',
+    'transport_sockets.raw_buffer.v3.RawBuffer',
+    'transport_sockets.tls.v3.DownstreamTlsContext',
+    'transport_sockets.tls.v3.UpstreamTlsContext',
+    'upstreams.http.v3.HttpProtocolOptions',
+  ].map((name) => `envoy.extensions.${name}`),
+  'google.protobuf.StringValue',
+  'xds.type.v3.TypedStruct',
+];
+
+/**
+ * The messages of the xDS and access log streams get a static codec with only these fields, so that the agent skips the
+ * rest unread. `FIELD:TYPE` reads a field as another type of the same wire format.
+ */
+export const streamed: Readonly<Record<string, string>> = {
+  'envoy.service.discovery.v3.DeltaDiscoveryRequest':
+    'node:bytes resource_names_subscribe resource_names_unsubscribe initial_resource_versions response_nonce error_detail',
+  'envoy.service.discovery.v3.DeltaDiscoveryRequest.InitialResourceVersionsEntry': 'key value',
+  'envoy.service.discovery.v3.Resource': 'version resource name ttl',
+  'envoy.config.core.v3.Node': 'metadata',
+  'envoy.config.core.v3.Address': 'socket_address',
+  'envoy.config.core.v3.SocketAddress': 'address port_value',
+  'envoy.service.accesslog.v3.StreamAccessLogsMessage': 'identifier tcp_logs',
+  'envoy.service.accesslog.v3.StreamAccessLogsMessage.Identifier': 'log_name',
+  'envoy.service.accesslog.v3.StreamAccessLogsMessage.TCPAccessLogEntries': 'log_entry',
+  'envoy.data.accesslog.v3.TCPAccessLogEntry': 'common_properties',
+  'envoy.data.accesslog.v3.AccessLogCommon':
+    'downstream_remote_address downstream_local_address tls_properties upstream_cluster response_flags upstream_transport_failure_reason custom_tags:map<string,string> downstream_transport_failure_reason access_log_type',
+  'envoy.data.accesslog.v3.AccessLogType': '',
+  'envoy.data.accesslog.v3.TLSProperties':
+    'local_certificate_properties peer_certificate_properties',
+  'envoy.data.accesslog.v3.TLSProperties.CertificateProperties': 'subject_alt_name',
+  'envoy.data.accesslog.v3.TLSProperties.CertificateProperties.SubjectAltName': 'uri',
+  'envoy.data.accesslog.v3.ResponseFlags': 'upstream_connection_failure no_route_found',
+  'google.protobuf.Any': 'type_url value',
+  'google.protobuf.Duration': 'seconds',
+  'google.protobuf.Struct': 'fields',
+  'google.protobuf.Struct.FieldsEntry': 'key value',
+  'google.protobuf.Value': 'string_value',
+  'google.rpc.Status': 'message',
+};
