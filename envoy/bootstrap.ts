@@ -3,6 +3,18 @@
 // the linter. This folder does no I/O.
 
 import { stringify } from 'yaml';
+import type {
+  Admin,
+  Bootstrap,
+  Cluster,
+  ClusterLoadAssignment,
+  Duration,
+  Endpoint,
+  HttpProtocolOptions,
+  Listener,
+  OverloadManager,
+  UpstreamsHttpHttpProtocolOptions,
+} from '../proto/gen/envoy-config.js';
 import {
   parseBootstrapOptions,
   type BootstrapInput,
@@ -13,7 +25,7 @@ import {
 import { httpFilters, inboundRoute, tcpFilters, upstreamRoute } from './filters.ts';
 import { outsideApiParts } from './outside-api.ts';
 import { downstreamTls, tokenSecret, upstreamTls } from './tls-contexts.ts';
-import { durationOf, socketAddress, typedConfig, type EnvoyMessage } from './messages.ts';
+import { durationOf, socketAddress, typedConfig } from './messages.ts';
 
 /**
  * Renders a complete Envoy bootstrap (YAML) for a sidecar. It gets its identity from the agent's
@@ -25,7 +37,7 @@ export function renderBootstrap(input: BootstrapInput): string {
 }
 
 /** Formats a bootstrap as YAML that Envoy reads back unchanged. */
-export function bootstrapYaml(bootstrap: EnvoyMessage): string {
+export function bootstrapYaml(bootstrap: Bootstrap): string {
   return stringify(bootstrap, {
     aliasDuplicateObjects: false,
     lineWidth: 0,
@@ -40,14 +52,14 @@ export function buildBootstrap(options: BootstrapOptions, buildInbound = inbound
   const upstreams = options.upstreams.map((one) => upstreamParts(options, one));
   const parts = [...inbound, ...upstreams];
   const apis = options.apis.map((api) => outsideApiParts(api, tokenSecret(options, api.name)));
-  const admin = {
+  const admin: Admin = {
     address: socketAddress(options.admin_address, options.admin_port),
     // Through the other pages, a local process could make Envoy log its tokens.
-    ...(apis.length > 0 && { allow_paths: readOnlyPages.map((prefix) => ({ prefix })) }),
+    allow_paths: apis.length > 0 ? readOnlyPages.map((prefix) => ({ prefix })) : undefined,
   };
   return {
     node: { id: options.node_id, cluster: options.node_cluster },
-    ...(options.admin_port === 0 ? {} : { admin }),
+    admin: options.admin_port === 0 ? undefined : admin,
     overload_manager: connectionLimit(options.max_connections),
     static_resources: {
       // Envoy requires the SDS cluster to precede the static clusters that use it.
@@ -58,7 +70,7 @@ export function buildBootstrap(options: BootstrapOptions, buildInbound = inbound
       ],
       listeners: [...parts, ...apis].map((part) => part.listener),
     },
-  };
+  } satisfies Bootstrap;
 }
 
 const readOnlyPages = [
@@ -72,7 +84,7 @@ const readOnlyPages = [
 ];
 
 /** Limits connections. Otherwise Envoy accepts them until it runs out of descriptors. */
-function connectionLimit(connections: number): EnvoyMessage {
+function connectionLimit(connections: number): OverloadManager {
   const type =
     'envoy.extensions.resource_monitors.downstream_connections.v3.DownstreamConnectionsConfig';
   return {
@@ -87,12 +99,12 @@ function connectionLimit(connections: number): EnvoyMessage {
 
 /** A listener, and the cluster that it forwards to. */
 export interface Parts {
-  readonly listener: EnvoyMessage & { readonly name: string };
-  readonly cluster: EnvoyMessage & { readonly name: string };
+  readonly listener: Listener & { readonly name: string };
+  readonly cluster: Cluster & { readonly name: string };
 }
 
-function sdsCluster(options: BootstrapOptions): EnvoyMessage {
-  const endpoint = { address: { pipe: { path: options.socket_path } } };
+function sdsCluster(options: BootstrapOptions): Cluster {
+  const endpoint: Endpoint = { address: { pipe: { path: options.socket_path } } };
   return {
     name: options.sds_cluster,
     type: 'STATIC',
@@ -110,7 +122,7 @@ function sdsCluster(options: BootstrapOptions): EnvoyMessage {
 export function inboundParts(options: BootstrapOptions, inbound: InboundOptions): Parts {
   const name = inbound.name ?? `inbound_${inbound.port}`;
   const cluster = `${name}_app`;
-  const endpoint = { address: socketAddress(inbound.app_address, inbound.app_port) };
+  const endpoint: Endpoint = { address: socketAddress(inbound.app_address, inbound.app_port) };
   const filters =
     inbound.protocol === 'http'
       ? httpFilters({
@@ -137,7 +149,7 @@ export function inboundParts(options: BootstrapOptions, inbound: InboundOptions)
 
 function upstreamParts(options: BootstrapOptions, upstream: UpstreamOptions): Parts {
   const name = upstream.name ?? `upstream_${upstream.port}`;
-  const endpoint = { address: socketAddress(upstream.host, upstream.remote_port) };
+  const endpoint: Endpoint = { address: socketAddress(upstream.host, upstream.remote_port) };
   const route = upstreamRoute(name, upstream.peer_id_header);
   const filters =
     upstream.protocol === 'http'
@@ -160,14 +172,12 @@ function upstreamParts(options: BootstrapOptions, upstream: UpstreamOptions): Pa
   };
 }
 
-function connectionLimits(upstream: UpstreamOptions): EnvoyMessage {
-  const limits = {
-    ...(upstream.max_requests_per_connection === undefined
-      ? {}
-      : { max_requests_per_connection: upstream.max_requests_per_connection }),
+function connectionLimits(upstream: UpstreamOptions): Omit<Cluster, 'name'> {
+  const limits: HttpProtocolOptions = {
+    max_requests_per_connection: upstream.max_requests_per_connection,
     ...lifetime(upstream),
   };
-  if (Object.keys(limits).length === 0) return {};
+  if (Object.values(limits).every((limit) => limit === undefined)) return {};
   return http2Options({
     common_http_protocol_options: limits,
     explicit_http_config: { http_protocol_options: {} },
@@ -175,26 +185,26 @@ function connectionLimits(upstream: UpstreamOptions): EnvoyMessage {
 }
 
 function lifetime(part: { readonly max_connection_duration_ms: number }): {
-  max_connection_duration?: string;
+  max_connection_duration?: Duration;
 } {
   if (part.max_connection_duration_ms === 0) return {};
   return { max_connection_duration: durationOf(part.max_connection_duration_ms) };
 }
 
-function http2Options(options: EnvoyMessage): EnvoyMessage {
+function http2Options(options: UpstreamsHttpHttpProtocolOptions): Cluster {
   const type = 'envoy.extensions.upstreams.http.v3.HttpProtocolOptions';
   return {
     typed_extension_protocol_options: {
-      [type]: { '@type': `type.googleapis.com/${type}`, ...options },
+      [type]: typedConfig(type, options),
     },
   };
 }
 
-function discovery(host: string): EnvoyMessage {
+function discovery(host: string): Pick<Cluster, 'type'> {
   const isAddress = /^[0-9.]+$/.test(host) || host.includes(':');
   return isAddress ? { type: 'STATIC' } : { type: 'STRICT_DNS' };
 }
 
-function loadAssignment(cluster: string, endpoint: EnvoyMessage): EnvoyMessage {
+function loadAssignment(cluster: string, endpoint: Endpoint): ClusterLoadAssignment {
   return { cluster_name: cluster, endpoints: [{ lb_endpoints: [{ endpoint }] }] };
 }

@@ -1,26 +1,27 @@
-import { typedConfig, type EnvoyMessage } from './messages.ts';
+import type { Duration, Filter, HttpConnectionManager, Route } from '../proto/gen/envoy-config.js';
+import { typedConfig } from './messages.ts';
 
 interface HttpFilters {
   readonly name: string;
-  readonly route: EnvoyMessage;
+  readonly route: Route;
   /**
    * Passes the caller's identity to the application in `x-forwarded-client-cert`, replacing any
    * value that the caller sent.
    */
   readonly forwardPeerId: boolean;
-  readonly max_connection_duration?: string;
+  readonly max_connection_duration?: Duration;
 }
 
 /** The fields of an HTTP connection manager that set `x-forwarded-client-cert`. */
-export const peerIdForwarding = {
+export const peerIdForwarding: HttpConnectionManager = {
   forward_client_cert_details: 'SANITIZE_SET',
   set_current_client_cert_details: { uri: true },
 };
 
 /** Returns the network filters of an HTTP listener. */
-export function httpFilters(options: HttpFilters): EnvoyMessage[] {
+export function httpFilters(options: HttpFilters): Filter[] {
   const peer = options.forwardPeerId ? peerIdForwarding : {};
-  const lifetime =
+  const lifetime: HttpConnectionManager =
     options.max_connection_duration === undefined
       ? {}
       : {
@@ -28,7 +29,7 @@ export function httpFilters(options: HttpFilters): EnvoyMessage[] {
             max_connection_duration: options.max_connection_duration,
           },
         };
-  const manager = {
+  const manager: HttpConnectionManager = {
     stat_prefix: options.name,
     ...peer,
     ...lifetime,
@@ -54,32 +55,28 @@ export function httpFilters(options: HttpFilters): EnvoyMessage[] {
 interface TcpFilters {
   readonly name: string;
   readonly cluster: string;
-  readonly max_connection_duration?: string;
+  readonly max_connection_duration?: Duration;
 }
 
 /** Returns the network filters of a TCP proxy listener. */
-export function tcpFilters(options: TcpFilters): EnvoyMessage[] {
-  const lifetime =
-    options.max_connection_duration === undefined
-      ? {}
-      : { max_downstream_connection_duration: options.max_connection_duration };
+export function tcpFilters(options: TcpFilters): Filter[] {
   return [
     {
       name: 'envoy.filters.network.tcp_proxy',
       typed_config: typedConfig('envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy', {
         stat_prefix: options.name,
         cluster: options.cluster,
-        ...lifetime,
+        max_downstream_connection_duration: options.max_connection_duration,
       }),
     },
   ];
 }
 
-export function inboundRoute(cluster: string): EnvoyMessage {
+export function inboundRoute(cluster: string): Route {
   return { match: { prefix: '/' }, route: { cluster, timeout: '0s' } };
 }
 
-export function upstreamRoute(cluster: string, peerIdHeader: string | undefined): EnvoyMessage {
+export function upstreamRoute(cluster: string, peerIdHeader: string | undefined): Route {
   const route = inboundRoute(cluster);
   if (peerIdHeader === undefined) return route;
   return {

@@ -3,7 +3,19 @@
  * request can choose another host, and without a token no request leaves.
  */
 import { z } from 'zod';
-import { extension, socketAddress, typedConfig, type EnvoyMessage } from './messages.ts';
+import type {
+  Cluster,
+  Endpoint,
+  Filter,
+  Listener,
+  ResponseMapper,
+  Route,
+  RouteAction,
+  RouteMatch,
+  SdsSecretConfig,
+  UpstreamsHttpHttpProtocolOptions,
+} from '../proto/gen/envoy-config.js';
+import { extension, socketAddress, typedConfig } from './messages.ts';
 
 export const apiNameSchema = z
   .string()
@@ -51,17 +63,20 @@ export function tokenName(api: string, spiffeId: string | undefined): string {
 /** `secret` is the SdsSecretConfig of the token. `clusterFields` are added to both clusters. */
 export function outsideApiParts(
   api: OutsideApi,
-  secret: EnvoyMessage,
-  clusterFields: EnvoyMessage = {},
+  secret: SdsSecretConfig,
+  clusterFields: Cluster = {},
 ) {
   const name = `api_${api.name}`;
-  const listener = {
+  const listener: Listener = {
     name,
     address: socketAddress('127.0.0.1', api.port),
     filter_chains: [{ filters: [manager(api, name, secret)] }],
   };
   // Few servers accept a websocket over HTTP/2.
-  const protocols = { [name]: { auto_config: {} }, [`${name}_http1`]: http1Only };
+  const protocols: Record<string, UpstreamsHttpHttpProtocolOptions> = {
+    [name]: { auto_config: {} },
+    [`${name}_http1`]: http1Only,
+  };
   const clusters = Object.entries(protocols).map(([own, options]) => ({
     ...cluster(api, own, options),
     ...clusterFields,
@@ -69,16 +84,18 @@ export function outsideApiParts(
   return { listener, clusters };
 }
 
-const http1Only = { explicit_http_config: { http_protocol_options: {} } };
+const http1Only: UpstreamsHttpHttpProtocolOptions = {
+  explicit_http_config: { http_protocol_options: {} },
+};
 
-function manager(api: OutsideApi, name: string, secret: EnvoyMessage): EnvoyMessage {
+function manager(api: OutsideApi, name: string, secret: SdsSecretConfig): Filter {
   const { header, prefix = header === 'authorization' ? 'Bearer ' : '' } = api;
   const credential = extension('http.injected_credentials.generic', 'Generic', {
     credential: secret,
     header,
     header_value_prefix: prefix,
   });
-  const noToken = {
+  const noToken: ResponseMapper = {
     filter: { status_code_filter: { comparison: { op: 'EQ', value: { default_value: 401 } } } },
     status_code: 503,
     body: {
@@ -115,12 +132,15 @@ function manager(api: OutsideApi, name: string, secret: EnvoyMessage): EnvoyMess
   });
 }
 
-function routes({ host, remote_port: port }: OutsideApi, cluster: string): EnvoyMessage[] {
-  const withHeader = (name: string, exact: string) => ({
+function routes({ host, remote_port: port }: OutsideApi, cluster: string): Route[] {
+  const withHeader = (name: string, exact: string): RouteMatch => ({
     prefix: '/',
     headers: [{ name, string_match: { exact, ignore_case: true } }],
   });
-  const route = { host_rewrite_literal: port === 443 ? host : `${host}:${port}`, timeout: '0s' };
+  const route: RouteAction = {
+    host_rewrite_literal: port === 443 ? host : `${host}:${port}`,
+    timeout: '0s',
+  };
   return [
     // The answer would hold the token.
     { match: withHeader(':method', 'TRACE'), direct_response: { status: 405 } },
@@ -132,8 +152,8 @@ function routes({ host, remote_port: port }: OutsideApi, cluster: string): Envoy
 function cluster(
   { host, remote_port: port, ca }: OutsideApi,
   name: string,
-  protocol: EnvoyMessage,
-) {
+  protocol: UpstreamsHttpHttpProtocolOptions,
+): Cluster {
   const optionsType = 'envoy.extensions.upstreams.http.v3.HttpProtocolOptions';
   const dns = typedConfig('envoy.extensions.clusters.dns.v3.DnsCluster', {
     all_addresses_in_single_endpoint: true,
@@ -144,7 +164,7 @@ function cluster(
       dns_resolver_options: { no_default_search_domain: true },
     }),
   });
-  const endpoint = { address: socketAddress(host, port) };
+  const endpoint: Endpoint = { address: socketAddress(host, port) };
   return {
     name,
     cluster_type: { name: 'envoy.clusters.dns', typed_config: dns },

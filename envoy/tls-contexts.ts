@@ -1,8 +1,15 @@
+import type {
+  CommonTlsContext,
+  ConfigSource,
+  CoreRetryPolicy,
+  SdsSecretConfig,
+  SubjectAltNameMatcher,
+  TlsParameters_TlsProtocol,
+  TypeMatcherStringMatcher,
+} from '../proto/gen/envoy-config.js';
 import type { BootstrapOptions } from './bootstrap-options.ts';
-import { durationOf, typedConfig, type EnvoyMessage } from './messages.ts';
+import { durationOf, extension, type Extension } from './messages.ts';
 import { tokenFetchTimeoutMs, tokenName } from './outside-api.ts';
-
-const tlsPackage = 'envoy.extensions.transport_sockets.tls.v3';
 
 /**
  * Returns a listener's TLS socket, which accepts only the SPIFFE IDs in `allow`. Session resumption
@@ -12,8 +19,8 @@ export function downstreamTls(
   options: BootstrapOptions,
   allow: readonly string[],
   minVersion?: 'TLSv1_3',
-): EnvoyMessage {
-  return tlsSocket('DownstreamTlsContext', {
+): Extension {
+  return extension('transport_sockets.tls', 'DownstreamTlsContext', {
     require_client_certificate: true,
     disable_stateless_session_resumption: true,
     disable_stateful_session_resumption: true,
@@ -26,9 +33,9 @@ export function upstreamTls(
   options: BootstrapOptions,
   expect: readonly string[],
   sni: string | undefined,
-): EnvoyMessage {
-  return tlsSocket('UpstreamTlsContext', {
-    ...(sni === undefined ? {} : { sni }),
+): Extension {
+  return extension('transport_sockets.tls', 'UpstreamTlsContext', {
+    sni,
     max_session_keys: 0,
     common_tls_context: commonTls(options, expect),
   });
@@ -42,8 +49,8 @@ export function upstreamTls(
 function commonTls(
   options: BootstrapOptions,
   peers: readonly string[],
-  minVersion = 'TLSv1_2',
-): EnvoyMessage {
+  minVersion: TlsParameters_TlsProtocol = 'TLSv1_2',
+): CommonTlsContext {
   return {
     tls_params: {
       tls_minimum_protocol_version: minVersion,
@@ -63,13 +70,13 @@ function commonTls(
 }
 
 /** Returns the SdsSecretConfig of an outside API's token, which is that of the sidecar's own identity. */
-export function tokenSecret(options: BootstrapOptions, api: string): EnvoyMessage {
+export function tokenSecret(options: BootstrapOptions, api: string): SdsSecretConfig {
   const identity = options.svid_name.startsWith('spiffe://') ? options.svid_name : undefined;
   const source = sdsConfig({ ...options, initial_fetch_timeout_ms: tokenFetchTimeoutMs });
   return { name: tokenName(api, identity), sds_config: source };
 }
 
-function sdsConfig(options: BootstrapOptions): EnvoyMessage {
+function sdsConfig(options: BootstrapOptions): ConfigSource {
   return {
     resource_api_version: 'V3',
     initial_fetch_timeout: durationOf(options.initial_fetch_timeout_ms),
@@ -89,16 +96,13 @@ function sdsConfig(options: BootstrapOptions): EnvoyMessage {
  * Envoy's default reconnect backoff grows to 30 s, but the local agent is back within a second of a
  * restart.
  */
-const agentRestarts = { retry_back_off: { base_interval: '0.2s', max_interval: '2s' } };
+const agentRestarts: CoreRetryPolicy = {
+  retry_back_off: { base_interval: '0.2s', max_interval: '2s' },
+};
 
-function sanMatcher(peer: string): EnvoyMessage {
-  const matcher = peer.endsWith('/*') ? { prefix: peer.slice(0, -1) } : { exact: peer };
+function sanMatcher(peer: string): SubjectAltNameMatcher {
+  const matcher: TypeMatcherStringMatcher = peer.endsWith('/*')
+    ? { prefix: peer.slice(0, -1) }
+    : { exact: peer };
   return { san_type: 'URI', matcher };
-}
-
-function tlsSocket(context: string, fields: EnvoyMessage): EnvoyMessage {
-  return {
-    name: 'envoy.transport_sockets.tls',
-    typed_config: typedConfig(`${tlsPackage}.${context}`, fields),
-  };
 }

@@ -23,8 +23,7 @@ generate() {
   module "$out" server-mesh proto sigil/server/v1/mesh.proto
   module "$out" server-console proto sigil/server/v1/console.proto
   node scripts/proto/envoy.ts "$(SIGIL_ENVOY='' bash scripts/setup-envoy.sh)" "$out"
-  rm "$out/envoy-mesh.proto"
-  module "$out" envoy-mesh proto envoy/extract/mesh.proto
+  module "$out" envoy-mesh "$out" envoy-mesh.proto
   module "$out" spire-plugins proto $(cd proto && find spire/plugin spire/hostservice spire/service -name '*.proto' | LC_ALL=C sort)
   module "$out" goplugin proto sigil/goplugin/v1/goplugin.proto
   module "$out" server-enrollment proto sigil/enrollment/v1/enrollment.proto

@@ -1,8 +1,7 @@
-import { envoy } from '../proto/gen/envoy-mesh.js';
+import type { StringValue } from '../proto/gen/envoy-config.js';
+import { decodeMessage } from '../testkit/envoy/decode-message.ts';
 import { connections, requests, type Call } from './policies.ts';
 import { parseRbac } from './rbac.ts';
-
-const { Listener, StringValue } = envoy.extract;
 
 /**
  * The inbound side of a sidecar, with Envoy's rules for filter chains. Every caller keeps a connection open on each port
@@ -20,16 +19,19 @@ export class Inbound {
 
   /** Applies the grants listener. The connections of a chain that it lacks close, and their callers connect again. */
   setListener(bytes: Uint8Array): void {
-    const { filter_chains: chains, filter_chain_matcher: matcher } = Listener.decode(bytes);
-    const serving = chains.filter(({ filters }) => filters.length > 0).map(({ name }) => name);
+    const { filter_chains: chains = [], filter_chain_matcher: matcher } = decodeMessage(
+      'envoy.config.listener.v3.Listener',
+      bytes,
+    );
+    const serving = chains.filter(({ filters = [] }) => filters.length > 0).map(({ name }) => name);
     const longestFirst = Object.entries(matcher?.matcher_tree?.prefix_match_map?.map ?? {}).sort(
       ([a], [b]) => b.length - a.length,
     );
     for (const [call, chain] of this.open) if (!serving.includes(chain)) this.open.delete(call);
     this.#accepted.connections = connections.filter((call) => {
       const [, match] = longestFirst.find(([prefix]) => keyOf(call).startsWith(prefix)) ?? [];
-      const action = match?.action?.typed_config;
-      const chain = action ? StringValue.decode(action.value).value : '';
+      const action = match?.action?.typed_config as StringValue | undefined;
+      const chain = action?.value ?? '';
       if (!serving.includes(chain)) return false;
       if (!this.open.has(call)) this.open.set(call, chain);
       return true;

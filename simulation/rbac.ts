@@ -1,8 +1,6 @@
 // Evaluates the configuration of Envoy's RBAC filter, as far as sidecars use it.
-import { envoy } from '../proto/gen/envoy-mesh.js';
+import { decodeMessage } from '../testkit/envoy/decode-message.ts';
 import type { Call } from './policies.ts';
-
-const { TypedExtensionConfig, TypedStruct } = envoy.extract;
 
 interface Rbac {
   readonly rules?: {
@@ -29,8 +27,8 @@ type StringMatcher =
 
 /** Decodes a served filter, and returns a function that says whether a request passes it. */
 export function parseRbac(filter: Uint8Array): (call: Call) => boolean {
-  const config = TypedExtensionConfig.decode(filter).typed_config?.value ?? new Uint8Array();
-  const { rules } = objectOf(TypedStruct.decode(config).value) as Rbac;
+  const config = decodeMessage('envoy.config.core.v3.TypedExtensionConfig', filter).typed_config;
+  const { rules } = config as Rbac;
   return (call) =>
     rules === undefined ||
     Object.values(rules.policies).some(({ principals, permissions }) =>
@@ -57,18 +55,4 @@ function fits(matcher: StringMatcher, text = ''): boolean {
   if ('prefix' in matcher) return text.startsWith(matcher.prefix);
   const fold = (one: string) => (matcher.ignore_case ? one.toLowerCase() : one);
   return fold(text).includes(fold(matcher.contains));
-}
-
-function objectOf(struct: envoy.extract.Struct | null): object {
-  return Object.fromEntries(struct?.fields.map(({ key, value }) => [key, jsonOf(value)]) ?? []);
-}
-
-function jsonOf(value: envoy.extract.Value | null): unknown {
-  return (
-    value?.string_value ??
-    value?.number_value ??
-    value?.bool_value ??
-    value?.list_value?.values.map(jsonOf) ??
-    objectOf(value?.struct_value ?? null)
-  );
 }

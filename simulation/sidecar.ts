@@ -5,8 +5,8 @@ import {
   streamAccessLogs,
 } from '../common/rpc/services/envoy-mesh.ts';
 import { sidecar } from '../mesh/sidecar/sidecar.ts';
-import { envoy as extracted } from '../proto/gen/envoy-mesh.js';
 import { envoy } from '../proto/gen/envoy-sds.js';
+import { decodeMessage } from '../testkit/envoy/decode-message.ts';
 import { aNode } from '../testkit/envoy/envoy-client.ts';
 import { trustDomain } from './database.ts';
 import { Inbound } from './inbound.ts';
@@ -18,7 +18,6 @@ import { minuteMs } from './time.ts';
 import type { Workload } from './workload.ts';
 
 const { DeltaDiscoveryRequest, DeltaDiscoveryResponse } = envoy.service.discovery.v3;
-const { Cluster, TypedStruct } = extracted.extract;
 const clusters = [...podAddresses, ...serviceAddresses].map((address) => `${address}:8080/0`);
 const own = { identity: 'default', trustDomain, fetchTimeout: '0s', httpPorts: String(httpPort) };
 const fields = Object.entries(own).map(([key, text]) => [key, { stringValue: text }] as const);
@@ -121,7 +120,7 @@ export class Sidecar {
 }
 
 function peersOf(cluster: Uint8Array): readonly string[] {
-  const tls = Cluster.decode(cluster).transport_socket?.typed_config;
+  const tls = decodeMessage('envoy.config.cluster.v3.Cluster', cluster).transport_socket;
   if (!tls) return [plaintext];
-  return JSON.stringify(TypedStruct.decode(tls.value)).match(/spiffe:\/\/[^/"]+\/[^"]+/g) ?? [];
+  return JSON.stringify(tls).match(/spiffe:\/\/[^/"]+\/[^"]+/g) ?? [];
 }

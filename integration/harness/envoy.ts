@@ -17,6 +17,9 @@ export interface RunningEnvoy {
   readonly bootstrapPath: string;
 }
 
+/** Real sidecars run without this flag, because an old Envoy may meet a newer agent. */
+export const rejectUnknownFields = '--reject-unknown-dynamic-fields';
+
 /**
  * Links the Envoy binary under a new path, so that the `unix` attestor can distinguish Envoys of
  * the same machine and user by `unix:path`.
@@ -60,6 +63,7 @@ export async function startEnvoyWith(
   writeFileSync(bootstrapPath, bootstrap);
   // Hot restart would make all Envoys on a machine share one socket. One worker is enough here.
   const flags = ['--disable-hot-restart', '--concurrency', '1', '--log-level', 'warning'];
+  flags.push(rejectUnknownFields);
   const process = workspace.start(name, [binary, '-c', bootstrapPath, ...flags, ...moreFlags]);
   const admin = new EnvoyAdmin(adminPort);
   await eventually(`${name} answers on its admin port`, async () => {

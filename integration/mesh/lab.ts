@@ -23,6 +23,7 @@ import { FakeIdentitySource } from '../../testkit/envoy/envoy-source.ts';
 import { anIdentity, aView } from '../../testkit/envoy/envoy-views.ts';
 import { idOf, injected } from '../../testkit/mesh/mesh.ts';
 import { createTestCa, type Fault, type TestCa } from '../../testkit/pki/test-ca.ts';
+import { rejectUnknownFields } from '../harness/envoy.ts';
 import { eventually, PermanentFailure, when } from '../harness/poll.ts';
 import { previousPrograms } from '../spire/previous-release.ts';
 import { attachPod, setUpNode, type LabPod } from './lab-network.ts';
@@ -222,7 +223,7 @@ export class Lab {
       assert.match(output.stderr, options.kernelLacks ? /^sigil-redirect: the kernel .*\n$/ : /^$/);
     }
     const { source, useCa } = await this.#identityOf(idOf(account, namespace));
-    const args = proxy.map((one) =>
+    const args = [rejectUnknownFields, ...proxy].map((one) =>
       edit(
         one
           .replaceAll(/\$\$|\$\(POD_IP\)/g, (found) => (found === '$$' ? '$' : pod.address))
@@ -282,7 +283,11 @@ export class Lab {
   /** Starts an Envoy that is no sidecar, and that gets the account's identity from the agent. */
   async startOwnEnvoy(pod: LabPod, account: string, bootstrap: (socket: string) => string) {
     const { source } = await this.#identityOf(idOf(account));
-    const config = ['--config-yaml', bootstrap(join(this.#folder, 'agent.sock'))];
+    const config = [
+      rejectUnknownFields,
+      '--config-yaml',
+      bootstrap(join(this.#folder, 'agent.sock')),
+    ];
     const envoy = pod.spawn(join(this.#folder, 'envoy'), '--disable-hot-restart', ...config);
     envoy.stderr.resume();
     const caller = { key: `shop/${account}`, labels: () => ({}), watch: () => () => undefined };

@@ -4,7 +4,7 @@
  *
  * A "format" is a string with Envoy's `%COMMAND%` operators, which Envoy evaluates for each connection.
  */
-import type { EnvoyMessage } from '../../envoy/messages.ts';
+import type { CustomTag, FilterStateValue } from '../../proto/gen/envoy-config.js';
 import { plaintextCaller } from '../policy/decision.ts';
 import { refusedCaller } from '../policy/grants.ts';
 import { applicationCluster, dialledAddress, ownPortState } from './client-address.ts';
@@ -24,13 +24,13 @@ export const stateKeys = {
 };
 
 /** The tags that identify a call in an access log that has no certificates. */
-export const callTags = [
+export const callTags: CustomTag[] = [
   { tag: 'call', value: readState(stateKeys.call) },
   { tag: 'own_id', value: readState(stateKeys.ownId) },
 ];
 
 /** Returns the filter state of a connection to an injected sidecar. `caller` is a format. Each value may read earlier ones. */
-export function injectedCallState(caller: string, usesAlias: boolean): EnvoyMessage[] {
+export function injectedCallState(caller: string, usesAlias: boolean): FilterStateValue[] {
   return [
     stateValue(stateKeys.caller, caller),
     ownPortState(),
@@ -40,7 +40,7 @@ export function injectedCallState(caller: string, usesAlias: boolean): EnvoyMess
 }
 
 /** Returns the values that the grants listener reads. `cluster` is a format. The caller must already be in the filter state. */
-export function stateForGrants(cluster: string): EnvoyMessage[] {
+export function stateForGrants(cluster: string): FilterStateValue[] {
   return [
     sharedValue(stateKeys.call, `${readState(stateKeys.caller)} %DOWNSTREAM_LOCAL_PORT%;`),
     sharedValue(stateKeys.ownId, '%DOWNSTREAM_LOCAL_URI_SAN%'),
@@ -90,6 +90,6 @@ export function callerWithoutMtls(
 }
 
 /** Returns a value that Envoy passes on to the internal listener, and no further. */
-function sharedValue(key: string, format: string): EnvoyMessage {
+function sharedValue(key: string, format: string): FilterStateValue {
   return stateValue(key, format, { shared_with_upstream: 'ONCE' });
 }

@@ -7,12 +7,12 @@
  * one. The alias has some of the first bits flipped, and so lies far from the cluster's addresses: 10.1.2.3 becomes 5.1.2.3,
  * and fd00::1 becomes ed00::1. The rules flip them back.
  */
-import type { EnvoyMessage } from '../../envoy/messages.ts';
+import type { FilterStateValue } from '../../proto/gen/envoy-config.js';
 import { celFormat, stateValue } from './parts.ts';
 import { sidecar } from './sidecar.ts';
 
 /** The sidecar's port that the rules redirected the connection to. It must be in the filter state before the formats below. */
-export function ownPortState(): EnvoyMessage {
+export function ownPortState(): FilterStateValue {
   return stateValue(ownPortKey, '%DOWNSTREAM_DIRECT_LOCAL_PORT%');
 }
 

@@ -1,5 +1,6 @@
 /** Builds the static clusters of a sidecar. In Envoy, a cluster is a place to connect to, with the settings for that. */
-import { socketAddress, type EnvoyMessage } from '../../envoy/messages.ts';
+import { socketAddress } from '../../envoy/messages.ts';
+import type { Address, Cluster } from '../../proto/gen/envoy-config.js';
 import { transparentUpstream } from './http-settings.ts';
 import { bufferBytes, extension, staticCluster, unlimited } from './parts.ts';
 import { sidecar } from './sidecar.ts';
@@ -11,7 +12,7 @@ import {
 } from './socket-options.ts';
 
 /** Cluster fields that lift Envoy's limits, so that the application decides how many connections it accepts. */
-export const limits = {
+export const limits: Omit<Cluster, 'name'> = {
   per_connection_buffer_limit_bytes: bufferBytes,
   circuit_breakers: {
     thresholds: [
@@ -33,8 +34,8 @@ export const internalListeners = extension('bootstrap.internal_listener', 'Inter
 });
 
 /** Returns the cluster that hands connections, with their filter state, to an internal listener. */
-export function internalCluster(listener: string): EnvoyMessage {
-  const address = { envoy_internal_address: { server_listener_name: listener } };
+export function internalCluster(listener: string): Cluster {
+  const address: Address = { envoy_internal_address: { server_listener_name: listener } };
   const rawBytes = extension('transport_sockets.raw_buffer', 'RawBuffer');
   return staticCluster(listener, address, {
     ...limits,
@@ -50,20 +51,20 @@ export function internalCluster(listener: string): EnvoyMessage {
 }
 
 /** The fields of a cluster whose connections leave the pod without mTLS. */
-export const leavesPod = {
+export const leavesPod: Cluster = {
   upstream_bind_config: { socket_options: [priorityOption] },
   upstream_connection_options: { tcp_keepalive: networkKeepalive },
 };
 
 /** Returns the cluster of the outbound calls that leave in plaintext. */
-export function passthroughCluster(): EnvoyMessage {
+export function passthroughCluster(): Cluster {
   return originalDestinationCluster(sidecar.clusters.passthrough, leavesPod);
 }
 
 /** Returns the two clusters that lead to the application. With the first, the application sees its pod's own address. */
-export function applicationClusters(hasIpv6: boolean): EnvoyMessage[] {
+export function applicationClusters(hasIpv6: boolean): Cluster[] {
   const { application, applicationAsClient } = sidecar.clusters;
-  const source = (address: string) => socketAddress(address, 0)['socket_address'];
+  const source = (address: string) => socketAddress(address, 0).socket_address;
   const asClient = originalDestinationCluster(applicationAsClient, {
     // The rules recognise these source addresses. Because they are loopback addresses, the connection cannot leave the pod.
     upstream_bind_config: {
@@ -80,7 +81,7 @@ export function applicationClusters(hasIpv6: boolean): EnvoyMessage[] {
 }
 
 /** Returns a cluster that dials the address that the connection was meant for. */
-function originalDestinationCluster(name: string, more: EnvoyMessage = {}): EnvoyMessage {
+export function originalDestinationCluster(name: string, more: Cluster = {}): Cluster {
   return {
     name,
     type: 'ORIGINAL_DST',

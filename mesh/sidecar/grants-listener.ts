@@ -1,5 +1,9 @@
 /** Builds the internal listener that enforces a pod's policies. It is the only way from a caller to the application. */
-import type { EnvoyMessage } from '../../envoy/messages.ts';
+import type {
+  CommonGrpcAccessLogConfig,
+  FilterChain,
+  Listener,
+} from '../../proto/gen/envoy-config.js';
 import type { Chains } from '../policy/grant-chains.ts';
 import { callTags, stateKeys } from './call-state.ts';
 import { grantsMatcher } from './grants-matcher.ts';
@@ -29,9 +33,9 @@ import { sidecar } from './sidecar.ts';
 export function grantsListener(
   name: string,
   { active, retired, blocked = [], isInline }: Chains,
-): EnvoyMessage {
+): Listener {
   const filters = isInline ? [setState([cluster]), applicationProxy] : [servedProxy];
-  const chains = [...active, ...retired].map((grant) => ({ name: grant, filters }));
+  const chains = [...active, ...retired].map((grant): FilterChain => ({ name: grant, filters }));
   return {
     name,
     stat_prefix: name,
@@ -45,7 +49,9 @@ export function grantsListener(
   };
 }
 
-const tags = { custom_tags: [...callTags, { tag: 'grant', value: '%FILTER_CHAIN_NAME%' }] };
+const tags: CommonGrpcAccessLogConfig = {
+  custom_tags: [...callTags, { tag: 'grant', value: '%FILTER_CHAIN_NAME%' }],
+};
 
 const cluster = useCluster(readState(stateKeys.cluster));
 

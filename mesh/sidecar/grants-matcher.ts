@@ -1,5 +1,11 @@
 /** Builds the matcher that chooses the chain of a call's grant. A call without a chain is closed, and logged as denied. */
-import { typedConfig, type EnvoyMessage } from '../../envoy/messages.ts';
+import { typedConfig, type Extension } from '../../envoy/messages.ts';
+import type {
+  CidrRange,
+  Matcher,
+  Matcher_MatcherList_Predicate as Predicate,
+  Matcher_MatcherList_FieldMatcher as FieldMatcher,
+} from '../../proto/gen/envoy-config.js';
 import type { PortSpan } from '../policy/decision.ts';
 import { parseGrant, prefixOf } from '../policy/grants.ts';
 import { stateKeys } from './call-state.ts';
@@ -9,7 +15,7 @@ import { allOf, inputMatches, matchInput, useChain } from './chain-matcher.ts';
  * The longest prefix of the call wins, so a blocked SPIFFE ID beats a shared grant. Only a call that has no prefix is
  * tried against each distinct condition of the conditional grants.
  */
-export function grantsMatcher(chains: readonly string[], blocked: readonly string[]): EnvoyMessage {
+export function grantsMatcher(chains: readonly string[], blocked: readonly string[]): Matcher {
   const all = chains.map((chain) => ({ chain, ...parseGrant(prefixOf(chain)) }));
   const byPrefix = callStartsWith([
     // Envoy refuses an empty map. No call starts with `nobody`.
@@ -25,7 +31,7 @@ export function grantsMatcher(chains: readonly string[], blocked: readonly strin
     ({ network, ports }) => JSON.stringify([network, ports]),
   );
   if (conditions.size === 0) return byPrefix;
-  const matchers = [...conditions.values()].map((group) => {
+  const matchers = [...conditions.values()].map((group): FieldMatcher => {
     const { network, ports } = group[0] ?? {};
     const tests = [...(ports ? [isToPorts(ports)] : []), ...(network ? [isFrom(network)] : [])];
     return {
@@ -39,7 +45,7 @@ export function grantsMatcher(chains: readonly string[], blocked: readonly strin
 }
 
 /** Returns Envoy's `CidrRange`. */
-export function cidrRange(cidr: string): EnvoyMessage {
+export function cidrRange(cidr: string): CidrRange {
   const [address, bits] = cidr.split('/');
   return { address_prefix: address, prefix_len: Number(bits) };
 }
@@ -60,9 +66,7 @@ export function rangePattern({ first, last }: PortSpan): string {
   return parts.join('|');
 }
 
-function callStartsWith(
-  entries: readonly (readonly [prefix: string, chain: string])[],
-): EnvoyMessage {
+function callStartsWith(entries: readonly (readonly [prefix: string, chain: string])[]): Matcher {
   const map = Object.fromEntries(entries.map(([prefix, chain]) => [prefix, useChain(chain)]));
   return {
     matcher_tree: {
@@ -72,17 +76,17 @@ function callStartsWith(
   };
 }
 
-function isToPorts(ports: PortSpan): EnvoyMessage {
+function isToPorts(ports: PortSpan): Predicate {
   return inputMatches(matchInput('DestinationPortInput'), {
     safe_regex: { google_re2: {}, regex: rangePattern(ports) },
   });
 }
 
-function isFrom(cidr: string): EnvoyMessage {
+function isFrom(cidr: string): Predicate {
   const config = typedConfig('envoy.extensions.matching.input_matchers.ip.v3.Ip', {
     cidr_ranges: [cidrRange(cidr)],
     stat_prefix: 'grants',
   });
-  const match = { name: 'network', typed_config: config };
+  const match: Extension = { name: 'network', typed_config: config };
   return { single_predicate: { input: matchInput('SourceIPInput'), custom_match: match } };
 }

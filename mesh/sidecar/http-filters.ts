@@ -1,5 +1,15 @@
 /** Builds the filter that reads the requests on a port of `sigil/http-ports`. It authorizes each, and tells the application who called. */
-import type { EnvoyMessage } from '../../envoy/messages.ts';
+import type { Extension } from '../../envoy/messages.ts';
+import type {
+  Duration,
+  FilterStateMatcher,
+  HeaderValueOption,
+  HttpConnectionManager,
+  HttpProtocolOptions,
+  ResponseMapper,
+  Route,
+  RouteAction,
+} from '../../proto/gen/envoy-config.js';
 import { stateKeys } from './call-state.ts';
 import { httpAccessLogs } from './http-reports.ts';
 import { retryUnseen, router, transparentManager } from './http-settings.ts';
@@ -9,21 +19,21 @@ import { requestPolicy } from './request-policy.ts';
 import { sidecar } from './sidecar.ts';
 
 interface HttpOptions {
-  readonly fetchTimeout: string;
+  readonly fetchTimeout: Duration;
   readonly waitsForPolicy: boolean;
   /** Further fields of the connection manager. */
-  readonly fields?: EnvoyMessage;
+  readonly fields?: HttpConnectionManager;
   /** Further fields of its `common_http_protocol_options`. */
-  readonly protocolOptions?: EnvoyMessage;
+  readonly protocolOptions?: HttpProtocolOptions;
 }
 
 /** Returns the HTTP connection manager. Like TCP connections, its requests pass through the grants listener. */
-export function httpManager(options: HttpOptions): EnvoyMessage {
+export function httpManager(options: HttpOptions): Extension {
   const { fetchTimeout, waitsForPolicy, fields, protocolOptions } = options;
   // One policy without rules allows nobody, whereas no policy allows everybody.
   const allowsNobody = [{ rules: [] }];
   const beforePolicies = requestPolicy(waitsForPolicy ? allowsNobody : [], []);
-  const own = {
+  const own: HttpConnectionManager = {
     stat_prefix: 'in_http',
 
     // Applications trust the caller's header, so a client must not set it. The route overwrites it among the headers.
@@ -67,17 +77,24 @@ const callerHeader = 'sigilcaller';
 const caller = readState(stateKeys.caller);
 
 /** Returns the routes. The first that matches wins. */
-function routes(waitsForPolicy: boolean): EnvoyMessage[] {
-  const refuseDisguisedDots = {
+function routes(waitsForPolicy: boolean): Route[] {
+  const refuseDisguisedDots: Route = {
     match: { safe_regex: { regex: disguisedDots() } },
     direct_response: { status: 400 },
   };
-  const to = (cluster: string) => ({ cluster, timeout: '0s', retry_policy: retryUnseen });
-  const toGrants = { match: { prefix: '/' }, route: to(sidecar.grants) };
+  const to = (cluster: string): RouteAction => ({
+    cluster,
+    timeout: '0s',
+    retry_policy: retryUnseen,
+  });
+  const toGrants: Route = { match: { prefix: '/' }, route: to(sidecar.grants) };
   if (waitsForPolicy) return [refuseDisguisedDots, toGrants];
 
-  const hasNoGrantsYet = { key: stateKeys.isUnrestricted, string_match: { exact: 'true' } };
-  const toUnrestricted = {
+  const hasNoGrantsYet: FilterStateMatcher = {
+    key: stateKeys.isUnrestricted,
+    string_match: { exact: 'true' },
+  };
+  const toUnrestricted: Route = {
     match: { prefix: '/', filter_state: [hasNoGrantsYet] },
     route: to(sidecar.unrestricted),
   };
@@ -94,7 +111,7 @@ function disguisedDots(): string {
   return `(?i).*(${beforeDisguise}|(${escapedSlash})${dots}(/|$)|%25(2e|2f|5c)).*`;
 }
 
-function explainDenial(): EnvoyMessage {
+function explainDenial(): ResponseMapper {
   const text = `sigil: no policy lets ${caller} make this request on port %DOWNSTREAM_LOCAL_PORT%\n`;
   return {
     filter: logIf("response.code_details.startsWith('rbac_access_denied')"),
@@ -103,12 +120,12 @@ function explainDenial(): EnvoyMessage {
 }
 
 /** Makes a client leave a pod whose application refused or closed the connection, as it would over TCP. */
-const closeWithoutApplication = {
+const closeWithoutApplication: ResponseMapper = {
   filter: { response_flag_filter: { flags: ['UF', 'UC'] } },
   headers_to_add: [setHeader('connection', 'close')],
 };
 
-const forwardedAsHttp = {
+const forwardedAsHttp: HeaderValueOption = {
   header: { key: 'x-forwarded-proto', value: 'http' },
   append_action: 'ADD_IF_ABSENT',
 };

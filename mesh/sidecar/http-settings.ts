@@ -1,12 +1,20 @@
 /** The settings with which a sidecar passes HTTP on as unchanged as Envoy can. docs/mesh-http.md lists what still differs. */
-import type { EnvoyMessage } from '../../envoy/messages.ts';
+import { typedConfig, type Extension } from '../../envoy/messages.ts';
+import type {
+  Cluster,
+  Http1ProtocolOptions,
+  HttpConnectionManager,
+  HttpProtocolOptions,
+  OverloadAction,
+  RetryPolicy,
+} from '../../proto/gen/envoy-config.js';
 import { extension, httpOptions } from './parts.ts';
 
 /** Returns a connection manager without Envoy's default headers and timeouts. `protocolOptions` extend its `common_http_protocol_options`. */
 export function transparentManager(
-  fields: EnvoyMessage,
-  protocolOptions: EnvoyMessage = {},
-): EnvoyMessage {
+  fields: HttpConnectionManager,
+  protocolOptions: HttpProtocolOptions = {},
+): Extension {
   return extension('filters.network.http_connection_manager', 'HttpConnectionManager', {
     stream_idle_timeout: '0s',
     // Any caller can send headers before a policy sees its request, so their size and time are bounded.
@@ -35,7 +43,7 @@ export function transparentManager(
 }
 
 /** Returns the fields of a cluster that speaks the client's version of HTTP. */
-export function transparentUpstream(protocolOptions: EnvoyMessage = {}): EnvoyMessage {
+export function transparentUpstream(protocolOptions: HttpProtocolOptions = {}): Cluster {
   return httpOptions({
     use_downstream_protocol_config: { http_protocol_options: http1, http2_protocol_options: {} },
     common_http_protocol_options: {
@@ -47,7 +55,9 @@ export function transparentUpstream(protocolOptions: EnvoyMessage = {}): EnvoyMe
 }
 
 /** Repeats only a request that the application cannot have seen, such as one that met its GOAWAY. */
-export const retryUnseen = { retry_on: 'connect-failure,refused-stream,reset-before-request' };
+export const retryUnseen: RetryPolicy = {
+  retry_on: 'connect-failure,refused-stream,reset-before-request',
+};
 
 export const router = extension('filters.http.router', 'Router', { suppress_envoy_headers: true });
 
@@ -56,20 +66,19 @@ const heap = extension('resource_monitors.fixed_heap', 'FixedHeapConfig', {
 });
 
 /** Closes idle HTTP connections while Envoy's heap is large. A caller that no policy allows could otherwise keep any number open. */
-export const closeIdleConnections = {
+export const closeIdleConnections: { monitor: Extension; action: OverloadAction } = {
   monitor: heap,
   action: {
     name: 'envoy.overload_actions.reduce_timeouts',
-    triggers: [{ name: heap['name'], threshold: { value: 1 } }],
-    typed_config: {
-      '@type': 'type.googleapis.com/envoy.config.overload.v3.ScaleTimersOverloadActionConfig',
+    triggers: [{ name: heap.name, threshold: { value: 1 } }],
+    typed_config: typedConfig('envoy.config.overload.v3.ScaleTimersOverloadActionConfig', {
       timer_scale_factors: [{ timer: 'HTTP_DOWNSTREAM_CONNECTION_IDLE', min_timeout: '10s' }],
-    },
+    }),
   },
 };
 
 const maxHeaders = 1_000;
-const http1 = {
+const http1: Http1ProtocolOptions = {
   enable_trailers: true,
   allow_custom_methods: true,
   header_key_format: {

@@ -2,7 +2,14 @@
  * Builds the filter chains of the inbound listener. Envoy chooses one chain for each connection. A chain finds out who
  * the caller is, and hands the connection to the grants listener. No chain leads to the application directly.
  */
-import type { EnvoyMessage } from '../../envoy/messages.ts';
+import type {
+  Filter,
+  FilterChain,
+  Listener,
+  TcpProxy,
+  Matcher_MatcherList_Predicate as Predicate,
+  Matcher_MatcherList_FieldMatcher as FieldMatcher,
+} from '../../proto/gen/envoy-config.js';
 import { plaintextCaller } from '../policy/decision.ts';
 import {
   callerWithoutMtls,
@@ -33,16 +40,16 @@ export interface InboundOptions extends TlsIdentity {
   readonly isFederated?: boolean | undefined;
 }
 
-interface Chain extends EnvoyMessage {
+interface Chain extends FilterChain {
   readonly name: string;
 }
 
 /** Returns the chains, and the matcher that chooses among them. The first condition that holds wins. */
-export function inboundChains(options: InboundOptions, ownPorts: readonly number[]): EnvoyMessage {
+export function inboundChains(options: InboundOptions, ownPorts: readonly number[]): Listener {
   const { httpPorts, plaintextPorts } = options;
   const chains: Chain[] = [];
-  const matchers: EnvoyMessage[] = [];
-  const choose = (condition: EnvoyMessage, chain: Chain) => {
+  const matchers: FieldMatcher[] = [];
+  const choose = (condition: Predicate, chain: Chain) => {
     chains.push(chain);
     matchers.push({ predicate: condition, on_match: useChain(chain.name) });
   };
@@ -76,13 +83,13 @@ export function inboundChains(options: InboundOptions, ownPorts: readonly number
 }
 
 /** Makes a TCP proxy wait, so that the application gets no connection before the peer is verified. */
-export const afterHandshake = {
+export const afterHandshake: TcpProxy = {
   upstream_connect_mode: 'ON_DOWNSTREAM_TLS_HANDSHAKE',
   max_early_data_bytes: 16_384,
 };
 
 /** Returns a chain that terminates mTLS, notes the verified caller, and then runs `proxy`. Its name must start with `mesh`. */
-function mtlsChain(name: string, options: InboundOptions, proxy: EnvoyMessage): Chain {
+function mtlsChain(name: string, options: InboundOptions, proxy: Filter): Chain {
   const caller = options.isFederated ? federatedCaller() : ownDomainCaller();
   return {
     name,
@@ -99,7 +106,7 @@ function plaintextChain(
   name: string,
   options: InboundOptions,
   caller: string,
-  proxy: EnvoyMessage,
+  proxy: Filter,
 ): Chain {
   return { name, filters: [setState(injectedCallState(caller, options.usesClientAlias)), proxy] };
 }
@@ -118,7 +125,7 @@ const isMtls = anyOf(
 
 const isNotTls = inputMatches(matchInput('TransportProtocolInput'), { exact: 'raw_buffer' });
 
-function isToPort(...ports: readonly number[]): EnvoyMessage {
+function isToPort(...ports: readonly number[]): Predicate {
   const regex = ports.join('|');
   return inputMatches(matchInput('DestinationPortInput'), {
     safe_regex: { google_re2: {}, regex },

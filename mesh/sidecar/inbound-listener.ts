@@ -1,5 +1,12 @@
 /** Builds the listener to which the rules redirect the pod's inbound connections. */
-import { socketAddress, type EnvoyMessage } from '../../envoy/messages.ts';
+import { socketAddress, type Extension } from '../../envoy/messages.ts';
+import type {
+  AccessLogFilter,
+  AdditionalAddress,
+  Listener,
+  ListenerFilter,
+  ListenerFilterChainMatchPredicate,
+} from '../../proto/gen/envoy-config.js';
 import { stateKeys } from './call-state.ts';
 import { inboundChains, isStrictKey, type InboundOptions } from './inbound-chains.ts';
 import {
@@ -20,7 +27,7 @@ import { networkKeepalive } from './socket-options.ts';
 /** Waits for a client's first bytes, and reads the ALPN names if they are a TLS hello. */
 export const tlsInspector = extension('filters.listener.tls_inspector', 'TlsInspector');
 
-export function inboundListener(options: InboundOptions): EnvoyMessage {
+export function inboundListener(options: InboundOptions): Listener {
   const { inbound, inboundAsClient, unmarked, unmarkedAsClient } = sidecar.ports;
   const acceptsPlaintext = options.plaintextPorts.length > 0;
   const unmarkedPorts = acceptsPlaintext ? [unmarked, unmarkedAsClient] : [];
@@ -32,7 +39,7 @@ export function inboundListener(options: InboundOptions): EnvoyMessage {
   return {
     name: 'inbound',
     address,
-    additional_addresses: more.map((one) => ({ address: one })),
+    additional_addresses: more.map((one): AdditionalAddress => ({ address: one })),
     freebind: options.hasIpv6,
     per_connection_buffer_limit_bytes: bufferBytes,
     tcp_keepalive: networkKeepalive,
@@ -46,7 +53,7 @@ export function inboundListener(options: InboundOptions): EnvoyMessage {
 }
 
 /** Returns the listener filter that sends new connections to the served grants, or to the static ones that admit everyone. */
-export function enforcementFilter(listener: 'grants' | 'unrestricted'): EnvoyMessage {
+export function enforcementFilter(listener: 'grants' | 'unrestricted'): Extension {
   const admitEveryone = [
     useCluster(sidecar.unrestricted),
     stateValue(stateKeys.isUnrestricted, 'true'),
@@ -55,7 +62,7 @@ export function enforcementFilter(listener: 'grants' | 'unrestricted'): EnvoyMes
 }
 
 /** Selects the connections that reach no chain, or whose mTLS handshake fails. */
-export const failures = {
+export const failures: AccessLogFilter = {
   or_filter: { filters: [logIfFlagged('noRoute'), logIf(hasFailedHandshake())] },
 };
 
@@ -64,7 +71,7 @@ function listenerFilters(options: InboundOptions, unmarkedPorts: readonly number
   const { fetchTimeout, waitsForPolicy, serverFirstPorts } = options;
   const { enforcement, inspection } = sidecar.filters;
   const beforeGrants = enforcementFilter(waitsForPolicy ? 'grants' : 'unrestricted');
-  const filters = [servedFilter(enforcement, fetchTimeout, beforeGrants)];
+  const filters: ListenerFilter[] = [servedFilter(enforcement, fetchTimeout, beforeGrants)];
 
   // The rules send a connection to an unmarked port if no sidecar marked it as mTLS. It must not wait for a hello,
   // because its server may speak first, so it keeps the sidecar's own port until it has passed the inspector. Any other
@@ -85,8 +92,8 @@ function listenerFilters(options: InboundOptions, unmarkedPorts: readonly number
   return filters;
 }
 
-function disabledOn(ports: readonly PortRange[], filter: EnvoyMessage): EnvoyMessage {
-  const rules = ports.map(([start, last]) => ({
+function disabledOn(ports: readonly PortRange[], filter: ListenerFilter): ListenerFilter {
+  const rules = ports.map(([start, last]): ListenerFilterChainMatchPredicate => ({
     destination_port_range: { start, end: last + 1 },
   }));
   return { ...filter, filter_disabled: rules.length > 1 ? { or_match: { rules } } : rules[0] };

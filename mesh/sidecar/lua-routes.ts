@@ -1,6 +1,7 @@
 /** Attaches the scripts of the folder `lua` to a sidecar's routes. Each script says what it does. */
 import { readFileSync } from 'node:fs';
-import { typedConfig, type EnvoyMessage } from '../../envoy/messages.ts';
+import { typedConfig, type Extension } from '../../envoy/messages.ts';
+import type { DataSource, LuaPerRoute, Route } from '../../proto/gen/envoy-config.js';
 import { extension, setHeader } from './parts.ts';
 
 export interface HttpProbe {
@@ -16,8 +17,10 @@ export interface HttpProbe {
 export type ScriptName = 'close' | 'drain' | 'metrics' | 'probe';
 
 /** Returns the filters that hold these scripts. They run only the script that a route names. */
-export function luaFilters(names: readonly ScriptName[]): EnvoyMessage[] {
-  const sources = names.map((name) => [name, { inline_string: readScript(name) }] as const);
+export function luaFilters(names: readonly ScriptName[]): Extension[] {
+  const sources = names.map(
+    (name) => [name, { inline_string: readScript(name) } satisfies DataSource] as const,
+  );
   return [
     // `probe.lua` waits for the whole body, and anybody can send one.
     extension('filters.http.buffer', 'Buffer', { max_request_bytes: 4_096 }),
@@ -26,19 +29,19 @@ export function luaFilters(names: readonly ScriptName[]): EnvoyMessage[] {
 }
 
 /** Returns the filter that runs `close.lua` for every response. */
-export function closingFilter(): EnvoyMessage {
-  const source = { inline_string: readScript('close') };
+export function closingFilter(): Extension {
+  const source: DataSource = { inline_string: readScript('close') };
   return extension('filters.http.lua', 'Lua', { default_source_code: source });
 }
 
 /** Returns the fields that run `metrics.lua` on a route. */
-export function metricsScriptRoute(): EnvoyMessage {
+export function metricsScriptRoute(): Route {
   // The script reads the text format, which Envoy sends unless the scraper asks for another.
   return { ...runScript('metrics'), request_headers_to_remove: ['accept'] };
 }
 
 /** Returns the fields that run `probe.lua` on the route of an HTTP probe, a hook or the scrape. */
-export function httpScriptRoute(probe: HttpProbe, cluster: string): EnvoyMessage {
+export function httpScriptRoute(probe: HttpProbe, cluster: string): Route {
   const { port, path, usesTls = false, isHook = false } = probe;
   // A scrape's redirect is not followed.
   if (probe.isScrape) return probeScript({ patterns: scraperHeaders });
@@ -60,7 +63,7 @@ export function httpScriptRoute(probe: HttpProbe, cluster: string): EnvoyMessage
 }
 
 /** Returns the fields that run `probe.lua` on the route of gRPC probes, which may ask only for these services. */
-export function grpcScriptRoute(services: readonly string[]): EnvoyMessage {
+export function grpcScriptRoute(services: readonly string[]): Route {
   return probeScript({ patterns: grpcHeaders }, services.map(healthCheckBody));
 }
 
@@ -105,14 +108,17 @@ const scraperHeaders = {
   'x-prometheus-scrape-timeout-seconds': '^[%d.]+$',
 };
 
-function probeScript(fields: EnvoyMessage, bodies: readonly Buffer[] = [Buffer.of()]) {
+function probeScript(
+  fields: LuaPerRoute['filter_context'],
+  bodies: readonly Buffer[] = [Buffer.of()],
+) {
   const allowed = bodies.map((body) => [`body ${body.toString('hex')}`, true] as const);
   const probe = { declared: {}, bodies: Object.fromEntries(allowed), ...fields };
   return runScript('probe', { probe });
 }
 
 /** Returns the fields that run a script on a route. */
-export function runScript(name: ScriptName, context?: EnvoyMessage): EnvoyMessage {
+export function runScript(name: ScriptName, context?: LuaPerRoute['filter_context']): Route {
   const type = 'envoy.extensions.filters.http.lua.v3.LuaPerRoute';
   const config = typedConfig(type, { name, filter_context: context });
   return { typed_per_filter_config: { 'envoy.filters.http.lua': config } };

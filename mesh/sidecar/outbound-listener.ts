@@ -1,5 +1,13 @@
 /** Builds the listener to which the rules redirect the application's calls, and the filters by which the agent steers them. */
-import type { EnvoyMessage } from '../../envoy/messages.ts';
+import type { Extension } from '../../envoy/messages.ts';
+import type {
+  AccessLog,
+  AccessLogFilter,
+  CommonGrpcAccessLogConfig,
+  Duration,
+  Listener,
+  Matcher_MatcherList_FieldMatcher as FieldMatcher,
+} from '../../proto/gen/envoy-config.js';
 import { allOf, inputMatches, matchInput, useChain } from './chain-matcher.ts';
 import {
   accessLog,
@@ -25,8 +33,8 @@ import { loopbackKeepalive } from './socket-options.ts';
 export function outboundListener(
   mode: MeshMode,
   hasIpv6: boolean,
-  fetchTimeout: string,
-): EnvoyMessage {
+  fetchTimeout: Duration,
+): Listener {
   const { outbound: port } = sidecar.ports;
   const { destinations, podNetworks, expiringPodNetworks, pooled } = sidecar.filters;
 
@@ -37,7 +45,7 @@ export function outboundListener(
       safe_regex: { google_re2: {}, regex: '127[.].*|::1' },
     }),
   );
-  const matchers = [
+  const matchers: FieldMatcher[] = [
     { predicate: isLoop, on_match: useChain('loop') },
     { predicate: isPooled(), on_match: useChain('pooled') },
   ];
@@ -62,7 +70,7 @@ export function outboundListener(
 }
 
 /** Returns the filter that marks the calls to these prefixes of pod addresses, for `destinationsFilter`. */
-export function podNetworksFilter(prefixes: readonly string[]): EnvoyMessage {
+export function podNetworksFilter(prefixes: readonly string[]): Extension {
   return setState([stateValue(podNetworkKey, celFormat(`${isToAny(prefixes)} ? 'true' : ''`))]);
 }
 
@@ -78,7 +86,7 @@ export function destinationsFilter(
   prefetched: readonly string[],
   onDemand: readonly string[],
   generation: number,
-): EnvoyMessage {
+): Extension {
   const valueIf = (condition: string, value: string) => celFormat(`${condition} ? ${value} : ''`);
   // Two expressions, because Envoy's CEL cannot join strings.
   const fetchedName =
@@ -88,8 +96,8 @@ export function destinationsFilter(
   return setState([useCluster(fetchedName), useCluster(prefetchedName)]);
 }
 
-function outboundProxy(): EnvoyMessage {
-  const whileOpenInPlaintext = {
+function outboundProxy(): Extension {
+  const whileOpenInPlaintext: AccessLogFilter = {
     and_filter: { filters: [whileOpen.filter, logIf(isSentInPlaintext())] },
   };
   return tcpProxy(sidecar.clusters.passthrough, 'out', {
@@ -103,8 +111,10 @@ function outboundProxy(): EnvoyMessage {
   });
 }
 
-function logUnreachable(): EnvoyMessage {
-  const clusterTag = { custom_tags: [{ tag: 'cluster', value: '%UPSTREAM_CLUSTER%' }] };
+function logUnreachable(): AccessLog {
+  const clusterTag: CommonGrpcAccessLogConfig = {
+    custom_tags: [{ tag: 'cluster', value: '%UPSTREAM_CLUSTER%' }],
+  };
   return accessLog(sidecar.logs.unreachable, logIfFlagged('attemptsExhausted'), clusterTag);
 }
 

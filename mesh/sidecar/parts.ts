@@ -1,5 +1,23 @@
 /** Small builders for the Envoy messages that several listeners use. */
-import { extension, socketAddress, typedConfig, type EnvoyMessage } from '../../envoy/messages.ts';
+import { extension, socketAddress, typedConfig, type Extension } from '../../envoy/messages.ts';
+import type {
+  AccessLog,
+  AccessLogFilter,
+  Address,
+  Cluster,
+  CommonGrpcAccessLogConfig,
+  ConfigSource,
+  CoreRetryPolicy,
+  Duration,
+  Filter,
+  FilterStateValue,
+  FiltersNetworkSetFilterStateConfig,
+  HeaderValueOption,
+  Listener,
+  LocalityLbEndpoints,
+  TcpProxy,
+  UpstreamsHttpHttpProtocolOptions,
+} from '../../proto/gen/envoy-config.js';
 import { sidecar } from './sidecar.ts';
 
 export { extension };
@@ -12,7 +30,7 @@ export function listenOn(
   port: number,
   hasIpv6: boolean,
   [ipv4, ipv6] = ['0.0.0.0', '::'],
-): EnvoyMessage {
+): Listener {
   const address = socketAddress(ipv4, port);
   if (!hasIpv6) return { address };
   return {
@@ -22,22 +40,18 @@ export function listenOn(
   };
 }
 
-export function staticCluster(
-  name: string,
-  address: EnvoyMessage,
-  fields: EnvoyMessage = {},
-): EnvoyMessage {
-  const endpoints = [{ lb_endpoints: [{ endpoint: { address } }] }];
+export function staticCluster(name: string, address: Address, fields: Cluster = {}): Cluster {
+  const endpoints: LocalityLbEndpoints[] = [{ lb_endpoints: [{ endpoint: { address } }] }];
   return { name, load_assignment: { cluster_name: name, endpoints }, ...fields };
 }
 
 /** Returns the fields that give a cluster these `HttpProtocolOptions`. */
-export function httpOptions(fields: EnvoyMessage): EnvoyMessage {
+export function httpOptions(fields: UpstreamsHttpHttpProtocolOptions): Cluster {
   const type = 'envoy.extensions.upstreams.http.v3.HttpProtocolOptions';
   return { typed_extension_protocol_options: { [type]: typedConfig(type, fields) } };
 }
 
-export function speaksHttp2(): EnvoyMessage {
+export function speaksHttp2(): Cluster {
   return httpOptions({ explicit_http_config: { http2_protocol_options: {} } });
 }
 
@@ -50,8 +64,8 @@ export const unlimited = 2 ** 31 - 1;
 export const bufferBytes = 128 * 1024;
 
 /** Returns a source of configuration on the agent's socket. Without `timeout`, Envoy opens no port until the agent responds. */
-export function fromAgent(protocol: 'GRPC' | 'DELTA_GRPC', timeout = '0s'): EnvoyMessage {
-  const retry = { retry_back_off: { base_interval: '0.2s', max_interval: '2s' } };
+export function fromAgent(protocol: 'GRPC' | 'DELTA_GRPC', timeout: Duration = '0s'): ConfigSource {
+  const retry: CoreRetryPolicy = { retry_back_off: { base_interval: '0.2s', max_interval: '2s' } };
   return {
     initial_fetch_timeout: timeout,
     api_config_source: {
@@ -65,11 +79,15 @@ export function fromAgent(protocol: 'GRPC' | 'DELTA_GRPC', timeout = '0s'): Envo
 }
 
 /** Returns one value of a connection's filter state. `format` may use Envoy's `%COMMAND%` operators; an empty result sets nothing. */
-export function stateValue(key: string, format: string, more: EnvoyMessage = {}): EnvoyMessage {
+export function stateValue(
+  key: string,
+  format: string,
+  more: FilterStateValue = {},
+): FilterStateValue {
   return {
     object_key: key,
     // Envoy knows the types of its own keys, and must be told that of ours.
-    ...(key.startsWith('sigil.') && { factory_key: 'envoy.string' }),
+    factory_key: key.startsWith('sigil.') ? 'envoy.string' : undefined,
     format_string: { text_format_source: { inline_string: format }, omit_empty_values: true },
     skip_if_empty: true,
     ...more,
@@ -81,34 +99,30 @@ export function celFormat(expression: string): string {
   return `%CEL(${expression})%`;
 }
 
-export function setHeader(key: string, format: string): EnvoyMessage {
+export function setHeader(key: string, format: string): HeaderValueOption {
   return { header: { key, value: format }, append_action: 'OVERWRITE_IF_EXISTS_OR_ADD' };
 }
 
 /** Returns the network filter that writes these values into the filter state. */
 export function setState(
-  values: readonly EnvoyMessage[],
-  when = 'on_new_connection',
-): EnvoyMessage {
+  values: readonly FilterStateValue[],
+  when: keyof FiltersNetworkSetFilterStateConfig = 'on_new_connection',
+): Extension {
   return extension('filters.network.set_filter_state', 'Config', { [when]: values });
 }
 
 /** Like `setState`, for a listener filter, which runs before a chain is chosen. */
-export function setListenerState(values: readonly EnvoyMessage[]): EnvoyMessage {
+export function setListenerState(values: readonly FilterStateValue[]): Extension {
   return extension('filters.listener.set_filter_state', 'Config', { on_accept: values });
 }
 
 /** Returns the value that overrides the cluster of the TCP proxy that follows. */
-export function useCluster(format: string): EnvoyMessage {
+export function useCluster(format: string): FilterStateValue {
   return stateValue('envoy.tcp_proxy.cluster', format);
 }
 
 /** Returns a TCP proxy without an idle timeout: applications keep idle connections for days. */
-export function tcpProxy(
-  cluster: string,
-  statPrefix: string,
-  more: EnvoyMessage = {},
-): EnvoyMessage {
+export function tcpProxy(cluster: string, statPrefix: string, more: TcpProxy = {}): Extension {
   return extension('filters.network.tcp_proxy', 'TcpProxy', {
     stat_prefix: statPrefix,
     cluster,
@@ -120,10 +134,10 @@ export function tcpProxy(
 /** Returns a logger that sends the connections which `filter` selects to the agent. `name` is one of `sidecar.logs`. */
 export function accessLog(
   name: string,
-  filter: EnvoyMessage,
-  more: EnvoyMessage = {},
-): EnvoyMessage {
-  const common = {
+  filter: AccessLogFilter,
+  more: CommonGrpcAccessLogConfig = {},
+): AccessLog {
+  const common: CommonGrpcAccessLogConfig = {
     log_name: name,
     grpc_service: { envoy_grpc: { cluster_name: sidecar.clusters.agent } },
     ...more,
@@ -137,24 +151,26 @@ export function accessLog(
 const responseFlags = { noRoute: 'NR', connectFailed: 'UF', attemptsExhausted: 'URX' };
 
 /** Selects the connections that ended for one of these reasons. */
-export function logIfFlagged(...reasons: readonly (keyof typeof responseFlags)[]): EnvoyMessage {
+export function logIfFlagged(...reasons: readonly (keyof typeof responseFlags)[]): AccessLogFilter {
   return { response_flag_filter: { flags: reasons.map((reason) => responseFlags[reason]) } };
 }
 
 /** Selects the connections for which a CEL expression holds. */
-export function logIf(expression: string): EnvoyMessage {
+export function logIf(expression: string): AccessLogFilter {
   return {
     extension_filter: extension('access_loggers.filters.cel', 'ExpressionFilter', { expression }),
   };
 }
 
 /** Together these log a connection when it opens, and each minute while it lasts. */
-export const whileOpen = {
+export const whileOpen: { filter: AccessLogFilter; options: TcpProxy } = {
   filter: { log_type_filter: { types: ['TcpUpstreamConnected', 'TcpPeriodic'] } },
   options: {
     access_log_options: { flush_access_log_on_connected: true, access_log_flush_interval: '60s' },
   },
 };
+
+type ServedFilter = Pick<Filter, 'name' | 'config_discovery'>;
 
 /**
  * Returns a filter whose configuration the agent serves, so that a change closes no connection. `initial` applies
@@ -162,26 +178,24 @@ export const whileOpen = {
  */
 export function servedFilter(
   name: string,
-  timeout: string,
-  initial: EnvoyMessage,
-  alternatives: readonly EnvoyMessage[] = [],
-): EnvoyMessage {
-  const types = [initial, ...alternatives].map(
-    (filter) => (filter['typed_config'] as EnvoyMessage)['@type'],
-  );
+  timeout: Duration,
+  initial: Extension,
+  alternatives: readonly Extension[] = [],
+): ServedFilter {
+  const types = [initial, ...alternatives].map((filter) => filter.typed_config['@type']);
   return {
     name,
     config_discovery: {
       config_source: fromAgent('DELTA_GRPC', timeout),
       type_urls: types,
-      default_config: timeout === '0s' ? undefined : initial['typed_config'],
+      default_config: timeout === '0s' ? undefined : initial.typed_config,
     },
   };
 }
 
 /** Returns a served filter for which Envoy does not wait, because an agent of an earlier release does not serve it. */
-export function optionalFilter(name: string, initial: EnvoyMessage): EnvoyMessage {
-  const discovery = servedFilter(name, '1s', initial)['config_discovery'] as EnvoyMessage;
+export function optionalFilter(name: string, initial: Extension): ServedFilter {
+  const discovery = servedFilter(name, '1s', initial).config_discovery;
   return { name, config_discovery: { ...discovery, apply_default_config_without_warming: true } };
 }
 

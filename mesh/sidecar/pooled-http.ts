@@ -2,7 +2,14 @@
  * Builds the calling side of a Service port in `sigil/pooled-http-ports`. The sidecar reads the application's requests, and
  * sends them over a pool of kept mTLS connections to the address that the application dialled. So kube-proxy still chooses the pod.
  */
-import type { EnvoyMessage } from '../../envoy/messages.ts';
+import type { Extension } from '../../envoy/messages.ts';
+import type {
+  AccessLog,
+  Cluster,
+  HttpConnectionManager,
+  RouteAction,
+  Matcher_MatcherList_Predicate as Predicate,
+} from '../../proto/gen/envoy-config.js';
 import { inputMatches, matchInput } from './chain-matcher.ts';
 import { retryUnseen, router, transparentManager, transparentUpstream } from './http-settings.ts';
 import { celFormat, extension, setHeader, setListenerState, stateValue } from './parts.ts';
@@ -11,24 +18,24 @@ import { celFormat, extension, setHeader, setListenerState, stateValue } from '.
 export const poolSuffix = '/pool';
 
 /** Returns the listener filter that marks the calls to these `ADDRESS:PORT`. Envoy must already have their pools. */
-export function pooledFilter(destinations: readonly string[]): EnvoyMessage {
+export function pooledFilter(destinations: readonly string[]): Extension {
   const list = destinations.map((one) => `'${one}'`).join();
   const mark = stateValue(pooledKey, celFormat(`destination.address in [${list}] ? 'true' : ''`));
   return setListenerState(destinations.length === 0 ? [] : [mark]);
 }
 
-export function isPooled(): EnvoyMessage {
+export function isPooled(): Predicate {
   return inputMatches(matchInput('FilterStateInput', { key: pooledKey }), { exact: 'true' });
 }
 
 /** Returns the connection manager that reads the application's requests. */
-export function poolingManager(accessLogs: readonly EnvoyMessage[]): EnvoyMessage {
-  const route = {
+export function poolingManager(accessLogs: readonly AccessLog[]): Extension {
+  const route: RouteAction = {
     cluster_header: clusterHeader,
     timeout: '0s',
     retry_policy: { ...retryUnseen, num_retries: 2 },
   };
-  const fields = {
+  const fields: HttpConnectionManager = {
     stat_prefix: 'out_http',
     forward_client_cert_details: 'ALWAYS_FORWARD_ONLY',
     early_header_mutation_extensions: [
@@ -54,7 +61,7 @@ export function poolingManager(accessLogs: readonly EnvoyMessage[]): EnvoyMessag
 }
 
 /** Returns the fields that make a destination's cluster a pool. */
-export function poolOptions(): EnvoyMessage {
+export function poolOptions(): Cluster {
   return transparentUpstream({
     // Each new connection goes to a pod of kube-proxy's choice, which spreads the calls of one HTTP/2 client.
     max_requests_per_connection: 100,

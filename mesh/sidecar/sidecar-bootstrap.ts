@@ -2,13 +2,20 @@
  * Builds the static configuration of an injected Envoy. It does not depend on the cluster: the agent serves
  * destinations and grants (`mesh/xds`), and the rules (`mesh/cni`) choose by port how a connection is treated.
  */
-import { durationOf, type EnvoyMessage } from '../../envoy/messages.ts';
+import { durationOf, type Extension } from '../../envoy/messages.ts';
 import {
   outsideApiParts,
   tokenFetchTimeoutMs,
   tokenName,
   type OutsideApi,
 } from '../../envoy/outside-api.ts';
+import type {
+  Bootstrap,
+  Bootstrap_StaticResources,
+  Duration,
+  Node,
+  SdsSecretConfig,
+} from '../../proto/gen/envoy-config.js';
 import { unrestrictedGrants } from '../policy/grants.ts';
 import {
   applicationClusters,
@@ -33,7 +40,7 @@ export interface SidecarOptions extends Omit<InboundOptions, 'fetchTimeout'>, St
   readonly apis: readonly OutsideApi[];
 }
 
-export function sidecarBootstrap(options: SidecarOptions): EnvoyMessage {
+export function sidecarBootstrap(options: SidecarOptions): Bootstrap {
   // A strict sidecar opens no port before it has its configuration; a permissive one stops waiting.
   const fetchTimeout = options.mode === 'strict' ? '0s' : '15s';
   const served = fromAgent('DELTA_GRPC', fetchTimeout);
@@ -66,7 +73,7 @@ export function sidecarArguments(workers: number, isSelectedByPolicy: boolean): 
 }
 
 /** Returns what the agent must know: its clusters name the same secrets as the bootstrap, and its grants depend on the rest. */
-function nodeMetadata(options: SidecarOptions, fetchTimeout: string): EnvoyMessage {
+function nodeMetadata(options: SidecarOptions, fetchTimeout: Duration): Node['metadata'] {
   return {
     identity: options.identity,
     trustDomain: options.trustDomain,
@@ -76,7 +83,10 @@ function nodeMetadata(options: SidecarOptions, fetchTimeout: string): EnvoyMessa
   };
 }
 
-function staticResources(options: SidecarOptions, fetchTimeout: string): EnvoyMessage {
+function staticResources(
+  options: SidecarOptions,
+  fetchTimeout: Duration,
+): Bootstrap_StaticResources {
   const { mode, hasIpv6, socketPath } = options;
   const status = statusResources(options);
   const apis = options.apis.map((api) => apiParts(api, options.identity));
@@ -108,12 +118,15 @@ function staticResources(options: SidecarOptions, fetchTimeout: string): EnvoyMe
 
 function apiParts(api: OutsideApi, identity: string) {
   const name = tokenName(api.name, identity === 'default' ? undefined : identity);
-  const secret = { name, sds_config: fromAgent('GRPC', durationOf(tokenFetchTimeoutMs)) };
+  const secret: SdsSecretConfig = {
+    name,
+    sds_config: fromAgent('GRPC', durationOf(tokenFetchTimeoutMs)),
+  };
   return outsideApiParts(api, secret, { ...limits, ...leavesPod });
 }
 
 /** Without a limit Envoy warns at each start. The application decides how many clients it accepts. */
-const noConnectionLimit = {
+const noConnectionLimit: Extension = {
   ...extension('resource_monitors.downstream_connections', 'DownstreamConnectionsConfig', {
     max_active_downstream_connections: unlimited,
   }),

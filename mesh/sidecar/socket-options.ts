@@ -1,4 +1,5 @@
 /** The options that a sidecar sets on its sockets. The rules of `mesh/cni/sigil-redirect` recognise connections by them. */
+import type { SocketOption, TcpKeepalive } from '../../proto/gen/envoy-config.js';
 import { sidecar } from './sidecar.ts';
 
 /** Envoy takes the arguments of setsockopt(2) as numbers. These are those of Linux on x86-64 and arm64. */
@@ -6,16 +7,20 @@ const [IPPROTO_IP, SOL_SOCKET, IPPROTO_IPV6] = [0, 1, 41];
 const [IP_TTL, SO_PRIORITY, IPV6_UNICAST_HOPS, SO_BINDTODEVICE] = [2, 12, 16, 25];
 
 /** Tells the sidecar's outbound connections from the application's. */
-export const priorityOption = { level: SOL_SOCKET, name: SO_PRIORITY, int_value: sidecar.priority };
+export const priorityOption: SocketOption = {
+  level: SOL_SOCKET,
+  name: SO_PRIORITY,
+  int_value: sidecar.priority,
+};
 
 /** Tells the called pod that a connection will start with a sidecar's TLS hello. */
-export const hopLimitOptions = {
+export const hopLimitOptions: Record<'ipv4' | 'ipv6', SocketOption> = {
   ipv4: { level: IPPROTO_IP, name: IP_TTL, int_value: sidecar.hopLimit },
   ipv6: { level: IPPROTO_IPV6, name: IPV6_UNICAST_HOPS, int_value: sidecar.hopLimit },
 };
 
 /** Keeps a connection to the application inside the pod, although it is dialled to the client's address. */
-export const loopbackOnlyOption = {
+export const loopbackOnlyOption: SocketOption = {
   level: SOL_SOCKET,
   name: SO_BINDTODEVICE,
   buf_value: btoa('lo'),
@@ -25,7 +30,15 @@ export const loopbackOnlyOption = {
  * Replaces an application's own keepalives, which reach only its sidecar. The probes keep conntrack from forgetting a half-closed
  * connection, which it does after 60 s. The rules reset a connection whose probes go unanswered, before the kernel gives up.
  */
-export const networkKeepalive = { keepalive_time: 15, keepalive_interval: 5, keepalive_probes: 30 };
+export const networkKeepalive: TcpKeepalive = {
+  keepalive_time: 15,
+  keepalive_interval: 5,
+  keepalive_probes: 30,
+};
 
 /** Keeps the conntrack entry alive, and triggers another reset if the rules dropped the first. */
-export const loopbackKeepalive = { keepalive_time: 2, keepalive_interval: 2, keepalive_probes: 30 };
+export const loopbackKeepalive: TcpKeepalive = {
+  keepalive_time: 2,
+  keepalive_interval: 2,
+  keepalive_probes: 30,
+};

@@ -12,8 +12,9 @@ import {
 } from '../../envoy/bootstrap-options.ts';
 import { bootstrapYaml, buildBootstrap, inboundParts, type Parts } from '../../envoy/bootstrap.ts';
 import { peerIdForwarding } from '../../envoy/filters.ts';
-import { durationOf, type EnvoyMessage } from '../../envoy/messages.ts';
+import { durationOf, type Extension } from '../../envoy/messages.ts';
 import { downstreamTls } from '../../envoy/tls-contexts.ts';
+import type { Bootstrap, FilterChain } from '../../proto/gen/envoy-config.js';
 import { federatedCaller, stateForGrants, stateKeys } from './call-state.ts';
 import { internalCluster, internalListeners, limits } from './clusters.ts';
 import { httpManager } from './http-filters.ts';
@@ -36,7 +37,7 @@ export function renderMeshBootstrap(input: BootstrapInput): string {
     // Only the SPIFFE validator ties a certificate's first URI to the trust domain of its CA.
     disable_spiffe_cert_validation: false,
   };
-  const bootstrap = {
+  const bootstrap: Bootstrap = {
     ...rest,
     node: { ...rest.node, cluster: sidecar.kinds.current, metadata },
     bootstrap_extensions: [internalListeners],
@@ -59,7 +60,7 @@ const header = `# Run Envoy 1.40 or later with --drain-time-s 1, and without --s
 function meshInboundParts(options: BootstrapOptions, inbound: InboundOptions): Parts {
   const { listener, cluster } = inboundParts(options, inbound);
   const state = [stateValue(stateKeys.caller, federatedCaller()), ...stateForGrants(cluster.name)];
-  const chain = {
+  const chain: FilterChain = {
     name: 'mesh',
     // Reports state this version for every mTLS connection.
     transport_socket: downstreamTls(options, inbound.allow, 'TLSv1_3'),
@@ -83,18 +84,18 @@ function proxyToGrants(
   options: BootstrapOptions,
   { protocol, max_connection_duration_ms: maxMs }: InboundOptions,
   name: string,
-): EnvoyMessage {
-  const lifetime = (field: string) => (maxMs === 0 ? {} : { [field]: durationOf(maxMs) });
+): Extension {
+  const lifetime = maxMs === 0 ? undefined : durationOf(maxMs);
   if (protocol === 'tcp')
     return tcpProxy(sidecar.grants, name, {
       ...afterHandshake,
-      ...lifetime('max_downstream_connection_duration'),
+      max_downstream_connection_duration: lifetime,
     });
   return httpManager({
     fetchTimeout: durationOf(options.initial_fetch_timeout_ms),
     waitsForPolicy: true,
     fields: { stat_prefix: name, ...peerIdForwarding },
-    protocolOptions: lifetime('max_connection_duration'),
+    protocolOptions: { max_connection_duration: lifetime },
   });
 }
 

@@ -1,5 +1,17 @@
 /** Builds what a sidecar serves without mTLS. The kubelet and Prometheus have no identity, so they ask the sidecar instead of the application. */
-import { socketAddress, type EnvoyMessage } from '../../envoy/messages.ts';
+import { socketAddress } from '../../envoy/messages.ts';
+import type {
+  Address,
+  Admin,
+  Cluster,
+  HeaderMatcher,
+  HealthCheck,
+  HttpFilter,
+  HttpProtocolOptions_ExplicitHttpConfig,
+  Listener,
+  Route,
+  RouteMatch,
+} from '../../proto/gen/envoy-config.js';
 import { router } from './http-settings.ts';
 import {
   grpcScriptRoute,
@@ -28,7 +40,7 @@ export type ProbeRoute = { readonly port: number; readonly usesTls?: boolean } &
 );
 
 /** An abstract Unix socket. It belongs to the pod's network namespace, so it needs no volume. */
-const adminAddress = { pipe: { path: '@sigil-proxy' } };
+const adminAddress: Address = { pipe: { path: '@sigil-proxy' } };
 const metricsPath = '/stats/prometheus?usedonly';
 
 export interface StatusOptions {
@@ -48,7 +60,7 @@ export function drainPath(secret: string): string {
  * Returns Envoy's admin interface. Every process of the pod can reach it, so it has only the drain, behind its secret, and two
  * pages that change nothing: the metrics, and the certificates in use, without their keys.
  */
-export function admin({ drainSecret }: StatusOptions): EnvoyMessage {
+export function admin({ drainSecret }: StatusOptions): Admin {
   const paths = [metricsPath, '/config_dump?resource=dynamic_active_secrets'];
   if (drainSecret !== undefined) paths.push(adminDrainPath(drainSecret));
   return { address: adminAddress, allow_paths: paths.map((exact) => ({ exact })) };
@@ -57,12 +69,12 @@ export function admin({ drainSecret }: StatusOptions): EnvoyMessage {
 /** Returns the listeners and clusters that a sidecar serves without mTLS: `/ready`, its `/metrics`, the drain, and each probe. */
 export function statusResources({ probes, podAddress, hasIpv6, drainSecret }: StatusOptions) {
   const clusters = [staticCluster('admin', adminAddress)];
-  const listeners: EnvoyMessage[] = [];
+  const listeners: Listener[] = [];
   const scripts: ScriptName[] = ['metrics'];
   if (probes.some((probe) => probe.kind === 'http')) scripts.push('probe');
   if (drainSecret !== undefined) scripts.push('drain');
   const filters = luaFilters(scripts);
-  const routes: EnvoyMessage[] = [
+  const routes: Route[] = [
     { match: { path: '/ready' }, direct_response: { status: 200 } },
     {
       match: matchRequest('GET', '/metrics'),
@@ -100,7 +112,7 @@ export function statusResources({ probes, podAddress, hasIpv6, drainSecret }: St
   return { listeners, clusters };
 }
 
-function drainRoute(secret: string): EnvoyMessage {
+function drainRoute(secret: string): Route {
   return {
     match: { path: drainPath(secret) },
     route: { cluster: 'admin', prefix_rewrite: adminDrainPath(secret) },
@@ -112,10 +124,10 @@ function adminDrainPath(secret: string): string {
   return `/healthcheck/fail?${secret}`;
 }
 
-function clusterFields(probe: ProbeRoute): EnvoyMessage {
+function clusterFields(probe: ProbeRoute): Cluster {
   if (probe.kind === 'tcp') {
     // A probe of the port itself could reach the sidecar, which accepts every connection.
-    const check = {
+    const check: HealthCheck = {
       tcp_health_check: {},
       timeout: '3s',
       interval: '1s',
@@ -126,15 +138,18 @@ function clusterFields(probe: ProbeRoute): EnvoyMessage {
     };
     return { health_checks: [check] };
   }
-  const tls = probe.usesTls === true && { transport_socket: kubeletTls };
-  if (probe.kind === 'grpc') return { ...speaksHttp2(), ...tls };
-  const http1 = { http_protocol_options: { allow_chunked_length: true } };
+  const tls = probe.usesTls === true ? kubeletTls : undefined;
+  if (probe.kind === 'grpc') return { ...speaksHttp2(), transport_socket: tls };
+  const http1: HttpProtocolOptions_ExplicitHttpConfig = {
+    http_protocol_options: { allow_chunked_length: true },
+  };
   const options = httpOptions({
     // Like the kubelet, use a new connection each time, and HTTP/2 if the TLS server prefers it.
     common_http_protocol_options: { max_requests_per_connection: 1 },
-    ...(tls ? { auto_config: http1 } : { explicit_http_config: http1 }),
+    auto_config: tls && http1,
+    explicit_http_config: tls ? undefined : http1,
   });
-  return { ...options, ...tls };
+  return { ...options, transport_socket: tls };
 }
 
 /** Accepts any certificate, and the keys and ciphers that the kubelet's Go client accepts. */
@@ -156,7 +171,7 @@ const kubeletTls = extension('transport_sockets.tls', 'UpstreamTlsContext', {
   },
 });
 
-function httpRoute(probe: ProbeRoute & { readonly kind: 'http' }, cluster: string): EnvoyMessage {
+function httpRoute(probe: ProbeRoute & { readonly kind: 'http' }, cluster: string): Route {
   const { at, path, port, ownHeaders } = probe;
   return {
     // A scraper may add a query. The application gets the declared path and query in place of both.
@@ -174,7 +189,7 @@ function httpRoute(probe: ProbeRoute & { readonly kind: 'http' }, cluster: strin
   };
 }
 
-function grpcRoute(probe: ProbeRoute & { readonly kind: 'grpc' }, cluster: string): EnvoyMessage {
+function grpcRoute(probe: ProbeRoute & { readonly kind: 'grpc' }, cluster: string): Route {
   return {
     match: matchRequest('POST', '/grpc.health.v1.Health/Check'),
     route: { cluster, timeout: '0s', host_rewrite: podAuthority(probe.port) },
@@ -191,20 +206,20 @@ function podAuthority(port: number): string {
 }
 
 /** Matches exactly this request. `path` alone would ignore a query, which the header `:path` includes. */
-function matchRequest(method: string, path: string): EnvoyMessage {
+function matchRequest(method: string, path: string): RouteMatch {
   return { path, headers: [header(':method', method), header(':path', path)] };
 }
 
-function header(name: string, exact: string): EnvoyMessage {
+function header(name: string, exact: string): HeaderMatcher {
   return { name, string_match: { exact } };
 }
 
 function httpListener(
   name: string,
-  address: EnvoyMessage,
-  routes: readonly EnvoyMessage[],
-  filters: readonly EnvoyMessage[],
-): EnvoyMessage {
+  address: Listener,
+  routes: readonly Route[],
+  filters: readonly HttpFilter[],
+): Listener {
   const manager = extension('filters.network.http_connection_manager', 'HttpConnectionManager', {
     stat_prefix: name,
     // A preStop hook may take the whole grace period.

@@ -1,4 +1,11 @@
-import type { EnvoyMessage } from '../../envoy/messages.ts';
+import type { Extension } from '../../envoy/messages.ts';
+import type {
+  CommonTlsContext,
+  Duration,
+  SdsSecretConfig,
+  SubjectAltNameMatcher,
+  TypeMatcherStringMatcher,
+} from '../../proto/gen/envoy-config.js';
 import { extension, fromAgent } from './parts.ts';
 import { sidecar } from './sidecar.ts';
 
@@ -7,14 +14,14 @@ export interface TlsIdentity {
   /** The SDS name of the pod's X509-SVID. */
   readonly identity: string;
   /** How long Envoy waits for the agent at its start; `0s` is forever. */
-  readonly fetchTimeout: string;
+  readonly fetchTimeout: Duration;
 }
 
 /**
  * Returns the inbound transport socket. It accepts the whole trust domain, and with `isFederated` each federated
  * one, verified by its own bundle. The grants listener authorizes the caller afterwards.
  */
-export function serverTls(own: TlsIdentity, isFederated = false): EnvoyMessage {
+export function serverTls(own: TlsIdentity, isFederated = false): Extension {
   const ownDomain = `spiffe://${own.trustDomain}`;
   const common = isFederated
     ? commonTls(own, [{ prefix: 'spiffe://' }], secret('ALL', own.fetchTimeout))
@@ -38,7 +45,7 @@ export function clientTls(
   own: TlsIdentity,
   peerIds: readonly string[],
   alpn: readonly string[] = [],
-): EnvoyMessage {
+): Extension {
   const ownDomain = `spiffe://${own.trustDomain}`;
   const domain = /^spiffe:\/\/[^/]+/.exec(peerIds[0] ?? '')?.[0] ?? ownDomain;
   const ids = peerIds.filter((id) => id.startsWith(`${domain}/`));
@@ -60,15 +67,15 @@ export function clientTls(
 const federatedFetchTimeout = '2s';
 
 /** Envoy shares a secret among all contexts that name it with an equal source. */
-function secret(name: string, fetchTimeout: string): EnvoyMessage {
+function secret(name: string, fetchTimeout: Duration): SdsSecretConfig {
   return { name, sds_config: fromAgent('GRPC', fetchTimeout) };
 }
 
 function commonTls(
   own: TlsIdentity,
-  peers: readonly EnvoyMessage[],
-  bundle: EnvoyMessage,
-): EnvoyMessage {
+  peers: readonly TypeMatcherStringMatcher[],
+  bundle: SdsSecretConfig,
+): CommonTlsContext {
   return {
     tls_params: {
       tls_minimum_protocol_version: 'TLSv1_3',
@@ -77,7 +84,10 @@ function commonTls(
     tls_certificate_sds_secret_configs: [secret(own.identity, own.fetchTimeout)],
     combined_validation_context: {
       default_validation_context: {
-        match_typed_subject_alt_names: peers.map((matcher) => ({ san_type: 'URI', matcher })),
+        match_typed_subject_alt_names: peers.map((matcher): SubjectAltNameMatcher => ({
+          san_type: 'URI',
+          matcher,
+        })),
       },
       validation_context_sds_secret_config: bundle,
     },

@@ -8,7 +8,7 @@ import {
 import { isPrivate } from '../connections/private-address.ts';
 import { parseCall, refusedCaller } from '../policy/grants.ts';
 import { sidecar } from '../sidecar/sidecar.ts';
-import type { envoy } from '../../proto/gen/envoy-mesh.js';
+import { envoy } from '../../proto/gen/envoy-mesh.js';
 
 type Entry = InstanceType<typeof envoy.extract.AccessLogCommon>;
 type Certificate = InstanceType<typeof envoy.extract.CertificateProperties>;
@@ -48,7 +48,7 @@ export function readAccessLog(
     own_id: spiffeIdOrEmpty(tags['own_id'] ?? uriIn(tls?.local_certificate_properties)),
     peer_id: isVerified ? peerId : '',
     detail: detailOf(outcome, entry),
-    count: entry.access_log_type === stillOpen ? 0 : 1,
+    count: entry.access_log_type === envoy.extract.AccessLogType.TcpPeriodic ? 0 : 1,
     last_seen_ms: nowMs,
     hides_client_address:
       logName === sidecar.logs.inbound && entry.upstream_cluster === sidecar.clusters.application,
@@ -94,7 +94,7 @@ function shortenRequest(request: string): string {
 }
 
 function uriIn(certificate: Certificate | null | undefined): string {
-  return certificate?.subject_alt_name.find((name) => name.uri !== '')?.uri ?? '';
+  return certificate?.subject_alt_name.find((name) => name.uri)?.uri ?? '';
 }
 
 function spiffeIdOrEmpty(text: string): string {
@@ -114,6 +114,3 @@ function causeIn(failure: string): string {
 function copyOf(text: string): string {
   return Buffer.from(text).toString();
 }
-
-/** AccessLogType.TcpPeriodic. */
-const stillOpen = 2;

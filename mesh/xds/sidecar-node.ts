@@ -5,6 +5,7 @@
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { envoy } from '../../proto/gen/envoy-mesh.js';
 import { decodeNode, versionText } from '../../sds/node-metadata.ts';
+import type { Duration } from '../../proto/gen/envoy-config.js';
 import { sidecar } from '../sidecar/sidecar.ts';
 import type { TlsIdentity } from '../sidecar/tls.ts';
 
@@ -52,7 +53,7 @@ export function readTlsIdentity(node: Uint8Array): TlsIdentity {
   return {
     identity: readMetadata(node, 'identity', /^\S{1,2048}$/),
     trustDomain: readMetadata(node, 'trustDomain', /^[-a-z\d._]{1,255}$/),
-    fetchTimeout: readMetadata(node, 'fetchTimeout', /^\d{1,3}s$/),
+    fetchTimeout: readMetadata(node, 'fetchTimeout', /^\d{1,3}s$/) as Duration,
   };
 }
 

@@ -3,498 +3,498 @@ type Fields<T> = { readonly [Name in keyof T]?: T[Name] | undefined };
 type MapOf<T> = Readonly<Record<string, T>>;
 export type Any = { readonly '@type': string };
 export type Duration = `${number}s`;
-export type AccessLog = Fields<{ name: string; filter: AccessLogFilter; typed_config: Any }>;
-export type AccessLogFilter = Fields<{ status_code_filter: StatusCodeFilter; duration_filter: DurationFilter; not_health_check_filter: NotHealthCheckFilter; traceable_filter: TraceableFilter; runtime_filter: RuntimeFilter; and_filter: AndFilter; or_filter: OrFilter; header_filter: HeaderFilter; response_flag_filter: ResponseFlagFilter; grpc_status_filter: GrpcStatusFilter; extension_filter: ExtensionFilter; metadata_filter: MetadataFilter; log_type_filter: LogTypeFilter }>;
-export type AndFilter = Fields<{ filters: readonly AccessLogFilter[] }>;
-export type ComparisonFilter = Fields<{ op: ComparisonFilter_Op; value: RuntimeUInt32 }>;
+export interface AccessLog extends Fields<{ name: string; filter: AccessLogFilter; typed_config: Any }> {}
+export interface AccessLogFilter extends Fields<{ status_code_filter: StatusCodeFilter; duration_filter: DurationFilter; not_health_check_filter: NotHealthCheckFilter; traceable_filter: TraceableFilter; runtime_filter: RuntimeFilter; and_filter: AndFilter; or_filter: OrFilter; header_filter: HeaderFilter; response_flag_filter: ResponseFlagFilter; grpc_status_filter: GrpcStatusFilter; extension_filter: ExtensionFilter; metadata_filter: MetadataFilter; log_type_filter: LogTypeFilter }> {}
+export interface AndFilter extends Fields<{ filters: readonly AccessLogFilter[] }> {}
+export interface ComparisonFilter extends Fields<{ op: ComparisonFilter_Op; value: RuntimeUInt32 }> {}
 export type ComparisonFilter_Op = 'EQ' | 'GE' | 'LE' | 'NE';
-export type DurationFilter = Fields<{ comparison: ComparisonFilter }>;
-export type ExtensionFilter = Fields<{ name: string; typed_config: Any }>;
-export type GrpcStatusFilter = Fields<{ statuses: readonly GrpcStatusFilter_Status[]; exclude: boolean }>;
+export interface DurationFilter extends Fields<{ comparison: ComparisonFilter }> {}
+export interface ExtensionFilter extends Fields<{ name: string; typed_config: Any }> {}
+export interface GrpcStatusFilter extends Fields<{ statuses: readonly GrpcStatusFilter_Status[]; exclude: boolean }> {}
 export type GrpcStatusFilter_Status = 'OK' | 'CANCELED' | 'UNKNOWN' | 'INVALID_ARGUMENT' | 'DEADLINE_EXCEEDED' | 'NOT_FOUND' | 'ALREADY_EXISTS' | 'PERMISSION_DENIED' | 'RESOURCE_EXHAUSTED' | 'FAILED_PRECONDITION' | 'ABORTED' | 'OUT_OF_RANGE' | 'UNIMPLEMENTED' | 'INTERNAL' | 'UNAVAILABLE' | 'DATA_LOSS' | 'UNAUTHENTICATED';
-export type HeaderFilter = Fields<{ header: HeaderMatcher }>;
-export type LogTypeFilter = Fields<{ types: readonly AccessLogType[]; exclude: boolean }>;
-export type MetadataFilter = Fields<{ matcher: MetadataMatcher; match_if_key_not_found: boolean }>;
-export type NotHealthCheckFilter = MapOf<never>;
-export type OrFilter = Fields<{ filters: readonly AccessLogFilter[] }>;
-export type ResponseFlagFilter = Fields<{ flags: readonly string[] }>;
-export type RuntimeFilter = Fields<{ runtime_key: string; percent_sampled: FractionalPercent; use_independent_randomness: boolean }>;
-export type StatusCodeFilter = Fields<{ comparison: ComparisonFilter }>;
-export type TraceableFilter = MapOf<never>;
-export type Admin = Fields<{ profile_path: string; address: Address; socket_options: readonly SocketOption[]; access_log: readonly AccessLog[]; ignore_global_conn_limit: boolean; allow_paths: readonly TypeMatcherStringMatcher[] }>;
-export type Bootstrap = Fields<{ node: Node; static_resources: Bootstrap_StaticResources; dynamic_resources: Bootstrap_DynamicResources; cluster_manager: ClusterManager; flags_path: string; stats_sinks: readonly StatsSink[]; stats_flush_interval: Duration; admin: Admin; stats_config: StatsConfig; hds_config: ApiConfigSource; overload_manager: OverloadManager; enable_dispatcher_stats: boolean; layered_runtime: LayeredRuntime; header_prefix: string; stats_server_version_override: number; bootstrap_extensions: readonly TypedExtensionConfig[]; config_sources: readonly ConfigSource[]; default_config_source: ConfigSource; default_socket_interface: string; certificate_provider_instances: MapOf<TypedExtensionConfig>; node_context_params: readonly string[]; watchdogs: Watchdogs; fatal_actions: readonly FatalAction[]; stats_flush_on_admin: boolean; typed_dns_resolver_config: TypedExtensionConfig; inline_headers: readonly CustomInlineHeader[]; perf_tracing_file_path: string; default_regex_engine: TypedExtensionConfig; xds_delegate_extension: TypedExtensionConfig; xds_config_tracker_extension: TypedExtensionConfig; listener_manager: TypedExtensionConfig; application_log_config: Bootstrap_ApplicationLogConfig; deferred_stat_options: Bootstrap_DeferredStatOptions; grpc_async_client_manager_config: Bootstrap_GrpcAsyncClientManagerConfig; memory_allocator_manager: MemoryAllocatorManager; stats_eviction_interval: Duration; enable_worker_cpu_affinity: boolean }>;
-export type Bootstrap_ApplicationLogConfig = Fields<{ log_format: Bootstrap_ApplicationLogConfig_LogFormat }>;
-export type Bootstrap_ApplicationLogConfig_LogFormat = Fields<{ json_format: Readonly<Record<string, unknown>>; text_format: string }>;
-export type Bootstrap_DeferredStatOptions = Fields<{ enable_deferred_creation_stats: boolean }>;
-export type Bootstrap_DynamicResources = Fields<{ lds_config: ConfigSource; cds_config: ConfigSource; ads_config: ApiConfigSource; lds_resources_locator: string; cds_resources_locator: string }>;
-export type Bootstrap_GrpcAsyncClientManagerConfig = Fields<{ max_cached_entry_idle_duration: Duration }>;
-export type Bootstrap_StaticResources = Fields<{ listeners: readonly Listener[]; clusters: readonly Cluster[]; secrets: readonly Secret[] }>;
-export type ClusterManager = Fields<{ local_cluster_name: string; outlier_detection: ClusterManager_OutlierDetection; upstream_bind_config: BindConfig; load_stats_config: ApiConfigSource; enable_deferred_cluster_creation: boolean }>;
-export type ClusterManager_OutlierDetection = Fields<{ event_log_path: string; event_service: EventServiceConfig }>;
-export type CustomInlineHeader = Fields<{ inline_header_name: string; inline_header_type: CustomInlineHeader_InlineHeaderType }>;
+export interface HeaderFilter extends Fields<{ header: HeaderMatcher }> {}
+export interface LogTypeFilter extends Fields<{ types: readonly AccessLogType[]; exclude: boolean }> {}
+export interface MetadataFilter extends Fields<{ matcher: MetadataMatcher; match_if_key_not_found: boolean }> {}
+export interface NotHealthCheckFilter extends MapOf<never> {}
+export interface OrFilter extends Fields<{ filters: readonly AccessLogFilter[] }> {}
+export interface ResponseFlagFilter extends Fields<{ flags: readonly string[] }> {}
+export interface RuntimeFilter extends Fields<{ runtime_key: string; percent_sampled: FractionalPercent; use_independent_randomness: boolean }> {}
+export interface StatusCodeFilter extends Fields<{ comparison: ComparisonFilter }> {}
+export interface TraceableFilter extends MapOf<never> {}
+export interface Admin extends Fields<{ profile_path: string; address: Address; socket_options: readonly SocketOption[]; access_log: readonly AccessLog[]; ignore_global_conn_limit: boolean; allow_paths: readonly TypeMatcherStringMatcher[] }> {}
+export interface Bootstrap extends Fields<{ node: Node; static_resources: Bootstrap_StaticResources; dynamic_resources: Bootstrap_DynamicResources; cluster_manager: ClusterManager; flags_path: string; stats_sinks: readonly StatsSink[]; stats_flush_interval: Duration; admin: Admin; stats_config: StatsConfig; hds_config: ApiConfigSource; overload_manager: OverloadManager; enable_dispatcher_stats: boolean; layered_runtime: LayeredRuntime; header_prefix: string; stats_server_version_override: number; bootstrap_extensions: readonly TypedExtensionConfig[]; config_sources: readonly ConfigSource[]; default_config_source: ConfigSource; default_socket_interface: string; certificate_provider_instances: MapOf<TypedExtensionConfig>; node_context_params: readonly string[]; watchdogs: Watchdogs; fatal_actions: readonly FatalAction[]; stats_flush_on_admin: boolean; typed_dns_resolver_config: TypedExtensionConfig; inline_headers: readonly CustomInlineHeader[]; perf_tracing_file_path: string; default_regex_engine: TypedExtensionConfig; xds_delegate_extension: TypedExtensionConfig; xds_config_tracker_extension: TypedExtensionConfig; listener_manager: TypedExtensionConfig; application_log_config: Bootstrap_ApplicationLogConfig; deferred_stat_options: Bootstrap_DeferredStatOptions; grpc_async_client_manager_config: Bootstrap_GrpcAsyncClientManagerConfig; memory_allocator_manager: MemoryAllocatorManager; stats_eviction_interval: Duration; enable_worker_cpu_affinity: boolean }> {}
+export interface Bootstrap_ApplicationLogConfig extends Fields<{ log_format: Bootstrap_ApplicationLogConfig_LogFormat }> {}
+export interface Bootstrap_ApplicationLogConfig_LogFormat extends Fields<{ json_format: Readonly<Record<string, unknown>>; text_format: string }> {}
+export interface Bootstrap_DeferredStatOptions extends Fields<{ enable_deferred_creation_stats: boolean }> {}
+export interface Bootstrap_DynamicResources extends Fields<{ lds_config: ConfigSource; cds_config: ConfigSource; ads_config: ApiConfigSource; lds_resources_locator: string; cds_resources_locator: string }> {}
+export interface Bootstrap_GrpcAsyncClientManagerConfig extends Fields<{ max_cached_entry_idle_duration: Duration }> {}
+export interface Bootstrap_StaticResources extends Fields<{ listeners: readonly Listener[]; clusters: readonly Cluster[]; secrets: readonly Secret[] }> {}
+export interface ClusterManager extends Fields<{ local_cluster_name: string; outlier_detection: ClusterManager_OutlierDetection; upstream_bind_config: BindConfig; load_stats_config: ApiConfigSource; enable_deferred_cluster_creation: boolean }> {}
+export interface ClusterManager_OutlierDetection extends Fields<{ event_log_path: string; event_service: EventServiceConfig }> {}
+export interface CustomInlineHeader extends Fields<{ inline_header_name: string; inline_header_type: CustomInlineHeader_InlineHeaderType }> {}
 export type CustomInlineHeader_InlineHeaderType = 'REQUEST_HEADER' | 'REQUEST_TRAILER' | 'RESPONSE_HEADER' | 'RESPONSE_TRAILER';
-export type FatalAction = Fields<{ config: TypedExtensionConfig }>;
-export type LayeredRuntime = Fields<{ layers: readonly RuntimeLayer[] }>;
-export type MemoryAllocatorManager = Fields<{ bytes_to_release: number; memory_release_interval: Duration; soft_memory_limit_bytes: number; max_per_cpu_cache_size_bytes: number; max_unfreed_memory_bytes: number }>;
-export type RuntimeLayer = Fields<{ name: string; static_layer: Readonly<Record<string, unknown>>; disk_layer: RuntimeLayer_DiskLayer; admin_layer: RuntimeLayer_AdminLayer; rtds_layer: RuntimeLayer_RtdsLayer }>;
-export type RuntimeLayer_AdminLayer = MapOf<never>;
-export type RuntimeLayer_DiskLayer = Fields<{ symlink_root: string; append_service_cluster: boolean; subdirectory: string }>;
-export type RuntimeLayer_RtdsLayer = Fields<{ name: string; rtds_config: ConfigSource }>;
-export type Watchdog = Fields<{ miss_timeout: Duration; megamiss_timeout: Duration; kill_timeout: Duration; multikill_timeout: Duration; multikill_threshold: Percent; max_kill_timeout_jitter: Duration; actions: readonly Watchdog_WatchdogAction[] }>;
-export type Watchdog_WatchdogAction = Fields<{ config: TypedExtensionConfig; event: Watchdog_WatchdogAction_WatchdogEvent }>;
+export interface FatalAction extends Fields<{ config: TypedExtensionConfig }> {}
+export interface LayeredRuntime extends Fields<{ layers: readonly RuntimeLayer[] }> {}
+export interface MemoryAllocatorManager extends Fields<{ bytes_to_release: number; memory_release_interval: Duration; soft_memory_limit_bytes: number; max_per_cpu_cache_size_bytes: number; max_unfreed_memory_bytes: number }> {}
+export interface RuntimeLayer extends Fields<{ name: string; static_layer: Readonly<Record<string, unknown>>; disk_layer: RuntimeLayer_DiskLayer; admin_layer: RuntimeLayer_AdminLayer; rtds_layer: RuntimeLayer_RtdsLayer }> {}
+export interface RuntimeLayer_AdminLayer extends MapOf<never> {}
+export interface RuntimeLayer_DiskLayer extends Fields<{ symlink_root: string; append_service_cluster: boolean; subdirectory: string }> {}
+export interface RuntimeLayer_RtdsLayer extends Fields<{ name: string; rtds_config: ConfigSource }> {}
+export interface Watchdog extends Fields<{ miss_timeout: Duration; megamiss_timeout: Duration; kill_timeout: Duration; multikill_timeout: Duration; multikill_threshold: Percent; max_kill_timeout_jitter: Duration; actions: readonly Watchdog_WatchdogAction[] }> {}
+export interface Watchdog_WatchdogAction extends Fields<{ config: TypedExtensionConfig; event: Watchdog_WatchdogAction_WatchdogEvent }> {}
 export type Watchdog_WatchdogAction_WatchdogEvent = 'UNKNOWN' | 'KILL' | 'MULTIKILL' | 'MEGAMISS' | 'MISS';
-export type Watchdogs = Fields<{ main_thread_watchdog: Watchdog; worker_watchdog: Watchdog }>;
-export type CircuitBreakers = Fields<{ thresholds: readonly CircuitBreakers_Thresholds[]; per_host_thresholds: readonly CircuitBreakers_Thresholds[] }>;
-export type CircuitBreakers_Thresholds = Fields<{ priority: RoutingPriority; max_connections: number; max_pending_requests: number; max_requests: number; max_retries: number; track_remaining: boolean; max_connection_pools: number; retry_budget: CircuitBreakers_Thresholds_RetryBudget }>;
-export type CircuitBreakers_Thresholds_RetryBudget = Fields<{ budget_percent: Percent; min_retry_concurrency: number; budget_interval: Duration }>;
-export type Cluster = Fields<{ name: string; type: Cluster_DiscoveryType; eds_cluster_config: Cluster_EdsClusterConfig; connect_timeout: Duration; per_connection_buffer_limit_bytes: number; lb_policy: Cluster_LbPolicy; health_checks: readonly HealthCheck[]; circuit_breakers: CircuitBreakers; dns_lookup_family: Cluster_DnsLookupFamily; outlier_detection: OutlierDetection; cleanup_interval: Duration; upstream_bind_config: BindConfig; lb_subset_config: Cluster_LbSubsetConfig; ring_hash_lb_config: Cluster_RingHashLbConfig; transport_socket: TransportSocket; metadata: Metadata; common_lb_config: Cluster_CommonLbConfig; alt_stat_name: string; upstream_connection_options: UpstreamConnectionOptions; close_connections_on_host_health_failure: boolean; ignore_health_on_host_removal: boolean; load_assignment: ClusterLoadAssignment; original_dst_lb_config: Cluster_OriginalDstLbConfig; typed_extension_protocol_options: MapOf<Any>; least_request_lb_config: Cluster_LeastRequestLbConfig; cluster_type: Cluster_CustomClusterType; filters: readonly ClusterFilter[]; load_balancing_policy: LoadBalancingPolicy; lrs_server: ConfigSource; transport_socket_matches: readonly Cluster_TransportSocketMatch[]; upstream_config: TypedExtensionConfig; track_cluster_stats: TrackClusterStats; preconnect_policy: Cluster_PreconnectPolicy; connection_pool_per_downstream_connection: boolean; maglev_lb_config: Cluster_MaglevLbConfig; wait_for_warm_on_init: boolean; typed_dns_resolver_config: TypedExtensionConfig; round_robin_lb_config: Cluster_RoundRobinLbConfig; lrs_report_endpoint_metrics: readonly string[]; transport_socket_matcher: Matcher; per_connection_buffer_high_watermark_timeout: Duration; stats_matcher: StatsMatcher; queuing_policies: Cluster_QueuingPolicies }>;
-export type Cluster_CommonLbConfig = Fields<{ healthy_panic_threshold: Percent; zone_aware_lb_config: Cluster_CommonLbConfig_ZoneAwareLbConfig; locality_weighted_lb_config: Cluster_CommonLbConfig_LocalityWeightedLbConfig; update_merge_window: Duration; ignore_new_hosts_until_first_hc: boolean; close_connections_on_host_set_change: boolean; consistent_hashing_lb_config: Cluster_CommonLbConfig_ConsistentHashingLbConfig; override_host_status: HealthStatusSet }>;
-export type Cluster_CommonLbConfig_ConsistentHashingLbConfig = Fields<{ use_hostname_for_hashing: boolean; hash_balance_factor: number }>;
-export type Cluster_CommonLbConfig_LocalityWeightedLbConfig = MapOf<never>;
-export type Cluster_CommonLbConfig_ZoneAwareLbConfig = Fields<{ routing_enabled: Percent; min_cluster_size: number; fail_traffic_on_panic: boolean }>;
-export type Cluster_CustomClusterType = Fields<{ name: string; typed_config: Any }>;
+export interface Watchdogs extends Fields<{ main_thread_watchdog: Watchdog; worker_watchdog: Watchdog }> {}
+export interface CircuitBreakers extends Fields<{ thresholds: readonly CircuitBreakers_Thresholds[]; per_host_thresholds: readonly CircuitBreakers_Thresholds[] }> {}
+export interface CircuitBreakers_Thresholds extends Fields<{ priority: RoutingPriority; max_connections: number; max_pending_requests: number; max_requests: number; max_retries: number; track_remaining: boolean; max_connection_pools: number; retry_budget: CircuitBreakers_Thresholds_RetryBudget }> {}
+export interface CircuitBreakers_Thresholds_RetryBudget extends Fields<{ budget_percent: Percent; min_retry_concurrency: number; budget_interval: Duration }> {}
+export interface Cluster extends Fields<{ name: string; type: Cluster_DiscoveryType; eds_cluster_config: Cluster_EdsClusterConfig; connect_timeout: Duration; per_connection_buffer_limit_bytes: number; lb_policy: Cluster_LbPolicy; health_checks: readonly HealthCheck[]; circuit_breakers: CircuitBreakers; dns_lookup_family: Cluster_DnsLookupFamily; outlier_detection: OutlierDetection; cleanup_interval: Duration; upstream_bind_config: BindConfig; lb_subset_config: Cluster_LbSubsetConfig; ring_hash_lb_config: Cluster_RingHashLbConfig; transport_socket: TransportSocket; metadata: Metadata; common_lb_config: Cluster_CommonLbConfig; alt_stat_name: string; upstream_connection_options: UpstreamConnectionOptions; close_connections_on_host_health_failure: boolean; ignore_health_on_host_removal: boolean; load_assignment: ClusterLoadAssignment; original_dst_lb_config: Cluster_OriginalDstLbConfig; typed_extension_protocol_options: MapOf<Any>; least_request_lb_config: Cluster_LeastRequestLbConfig; cluster_type: Cluster_CustomClusterType; filters: readonly ClusterFilter[]; load_balancing_policy: LoadBalancingPolicy; lrs_server: ConfigSource; transport_socket_matches: readonly Cluster_TransportSocketMatch[]; upstream_config: TypedExtensionConfig; track_cluster_stats: TrackClusterStats; preconnect_policy: Cluster_PreconnectPolicy; connection_pool_per_downstream_connection: boolean; maglev_lb_config: Cluster_MaglevLbConfig; wait_for_warm_on_init: boolean; typed_dns_resolver_config: TypedExtensionConfig; round_robin_lb_config: Cluster_RoundRobinLbConfig; lrs_report_endpoint_metrics: readonly string[]; transport_socket_matcher: Matcher; per_connection_buffer_high_watermark_timeout: Duration; stats_matcher: StatsMatcher; queuing_policies: Cluster_QueuingPolicies }> {}
+export interface Cluster_CommonLbConfig extends Fields<{ healthy_panic_threshold: Percent; zone_aware_lb_config: Cluster_CommonLbConfig_ZoneAwareLbConfig; locality_weighted_lb_config: Cluster_CommonLbConfig_LocalityWeightedLbConfig; update_merge_window: Duration; ignore_new_hosts_until_first_hc: boolean; close_connections_on_host_set_change: boolean; consistent_hashing_lb_config: Cluster_CommonLbConfig_ConsistentHashingLbConfig; override_host_status: HealthStatusSet }> {}
+export interface Cluster_CommonLbConfig_ConsistentHashingLbConfig extends Fields<{ use_hostname_for_hashing: boolean; hash_balance_factor: number }> {}
+export interface Cluster_CommonLbConfig_LocalityWeightedLbConfig extends MapOf<never> {}
+export interface Cluster_CommonLbConfig_ZoneAwareLbConfig extends Fields<{ routing_enabled: Percent; min_cluster_size: number; fail_traffic_on_panic: boolean }> {}
+export interface Cluster_CustomClusterType extends Fields<{ name: string; typed_config: Any }> {}
 export type Cluster_DiscoveryType = 'STATIC' | 'STRICT_DNS' | 'LOGICAL_DNS' | 'EDS' | 'ORIGINAL_DST';
 export type Cluster_DnsLookupFamily = 'AUTO' | 'V4_ONLY' | 'V6_ONLY' | 'V4_PREFERRED' | 'ALL';
-export type Cluster_EdsClusterConfig = Fields<{ eds_config: ConfigSource; service_name: string }>;
+export interface Cluster_EdsClusterConfig extends Fields<{ eds_config: ConfigSource; service_name: string }> {}
 export type Cluster_LbPolicy = 'ROUND_ROBIN' | 'LEAST_REQUEST' | 'RING_HASH' | 'RANDOM' | 'MAGLEV' | 'CLUSTER_PROVIDED' | 'LOAD_BALANCING_POLICY_CONFIG';
-export type Cluster_LbSubsetConfig = Fields<{ fallback_policy: Cluster_LbSubsetConfig_LbSubsetFallbackPolicy; default_subset: Readonly<Record<string, unknown>>; subset_selectors: readonly Cluster_LbSubsetConfig_LbSubsetSelector[]; locality_weight_aware: boolean; scale_locality_weight: boolean; panic_mode_any: boolean; list_as_any: boolean; metadata_fallback_policy: Cluster_LbSubsetConfig_LbSubsetMetadataFallbackPolicy }>;
+export interface Cluster_LbSubsetConfig extends Fields<{ fallback_policy: Cluster_LbSubsetConfig_LbSubsetFallbackPolicy; default_subset: Readonly<Record<string, unknown>>; subset_selectors: readonly Cluster_LbSubsetConfig_LbSubsetSelector[]; locality_weight_aware: boolean; scale_locality_weight: boolean; panic_mode_any: boolean; list_as_any: boolean; metadata_fallback_policy: Cluster_LbSubsetConfig_LbSubsetMetadataFallbackPolicy }> {}
 export type Cluster_LbSubsetConfig_LbSubsetFallbackPolicy = 'NO_FALLBACK' | 'ANY_ENDPOINT' | 'DEFAULT_SUBSET';
 export type Cluster_LbSubsetConfig_LbSubsetMetadataFallbackPolicy = 'METADATA_NO_FALLBACK' | 'FALLBACK_LIST';
-export type Cluster_LbSubsetConfig_LbSubsetSelector = Fields<{ keys: readonly string[]; fallback_policy: Cluster_LbSubsetConfig_LbSubsetSelector_LbSubsetSelectorFallbackPolicy; fallback_keys_subset: readonly string[]; single_host_per_subset: boolean }>;
+export interface Cluster_LbSubsetConfig_LbSubsetSelector extends Fields<{ keys: readonly string[]; fallback_policy: Cluster_LbSubsetConfig_LbSubsetSelector_LbSubsetSelectorFallbackPolicy; fallback_keys_subset: readonly string[]; single_host_per_subset: boolean }> {}
 export type Cluster_LbSubsetConfig_LbSubsetSelector_LbSubsetSelectorFallbackPolicy = 'NOT_DEFINED' | 'NO_FALLBACK' | 'ANY_ENDPOINT' | 'DEFAULT_SUBSET' | 'KEYS_SUBSET';
-export type Cluster_LeastRequestLbConfig = Fields<{ choice_count: number; active_request_bias: RuntimeDouble; slow_start_config: Cluster_SlowStartConfig }>;
-export type Cluster_MaglevLbConfig = Fields<{ table_size: number }>;
-export type Cluster_OriginalDstLbConfig = Fields<{ use_http_header: boolean; http_header_name: string; upstream_port_override: number; metadata_key: MetadataKey }>;
-export type Cluster_PreconnectPolicy = Fields<{ per_upstream_preconnect_ratio: number; predictive_preconnect_ratio: number; preconnect_enabled_metadata: MetadataMatcher }>;
-export type Cluster_QueuingPolicies = Fields<{ pending_rq_policy: TypedExtensionConfig }>;
-export type Cluster_RingHashLbConfig = Fields<{ minimum_ring_size: number; hash_function: Cluster_RingHashLbConfig_HashFunction; maximum_ring_size: number }>;
+export interface Cluster_LeastRequestLbConfig extends Fields<{ choice_count: number; active_request_bias: RuntimeDouble; slow_start_config: Cluster_SlowStartConfig }> {}
+export interface Cluster_MaglevLbConfig extends Fields<{ table_size: number }> {}
+export interface Cluster_OriginalDstLbConfig extends Fields<{ use_http_header: boolean; http_header_name: string; upstream_port_override: number; metadata_key: MetadataKey }> {}
+export interface Cluster_PreconnectPolicy extends Fields<{ per_upstream_preconnect_ratio: number; predictive_preconnect_ratio: number; preconnect_enabled_metadata: MetadataMatcher }> {}
+export interface Cluster_QueuingPolicies extends Fields<{ pending_rq_policy: TypedExtensionConfig }> {}
+export interface Cluster_RingHashLbConfig extends Fields<{ minimum_ring_size: number; hash_function: Cluster_RingHashLbConfig_HashFunction; maximum_ring_size: number }> {}
 export type Cluster_RingHashLbConfig_HashFunction = 'XX_HASH' | 'MURMUR_HASH_2';
-export type Cluster_RoundRobinLbConfig = Fields<{ slow_start_config: Cluster_SlowStartConfig }>;
-export type Cluster_SlowStartConfig = Fields<{ slow_start_window: Duration; aggression: RuntimeDouble; min_weight_percent: Percent }>;
-export type Cluster_TransportSocketMatch = Fields<{ name: string; match: Readonly<Record<string, unknown>>; transport_socket: TransportSocket }>;
-export type ClusterFilter = Fields<{ name: string; typed_config: Any; config_discovery: ExtensionConfigSource }>;
-export type LoadBalancingPolicy = Fields<{ policies: readonly LoadBalancingPolicy_Policy[] }>;
-export type LoadBalancingPolicy_Policy = Fields<{ typed_extension_config: TypedExtensionConfig }>;
-export type OutlierDetection = Fields<{ consecutive_5xx: number; interval: Duration; base_ejection_time: Duration; max_ejection_percent: number; enforcing_consecutive_5xx: number; enforcing_success_rate: number; success_rate_minimum_hosts: number; success_rate_request_volume: number; success_rate_stdev_factor: number; consecutive_gateway_failure: number; enforcing_consecutive_gateway_failure: number; split_external_local_origin_errors: boolean; consecutive_local_origin_failure: number; enforcing_consecutive_local_origin_failure: number; enforcing_local_origin_success_rate: number; failure_percentage_threshold: number; enforcing_failure_percentage: number; enforcing_failure_percentage_local_origin: number; failure_percentage_minimum_hosts: number; failure_percentage_request_volume: number; max_ejection_time: Duration; max_ejection_time_jitter: Duration; successful_active_health_check_uneject_host: boolean; monitors: readonly TypedExtensionConfig[]; always_eject_one_host: boolean; detect_degraded_hosts: boolean }>;
-export type TrackClusterStats = Fields<{ timeout_budgets: boolean; request_response_sizes: boolean; per_endpoint_stats: boolean }>;
-export type UpstreamConnectionOptions = Fields<{ tcp_keepalive: TcpKeepalive; set_local_interface_name_on_upstream_connections: boolean; happy_eyeballs_config: UpstreamConnectionOptions_HappyEyeballsConfig }>;
+export interface Cluster_RoundRobinLbConfig extends Fields<{ slow_start_config: Cluster_SlowStartConfig }> {}
+export interface Cluster_SlowStartConfig extends Fields<{ slow_start_window: Duration; aggression: RuntimeDouble; min_weight_percent: Percent }> {}
+export interface Cluster_TransportSocketMatch extends Fields<{ name: string; match: Readonly<Record<string, unknown>>; transport_socket: TransportSocket }> {}
+export interface ClusterFilter extends Fields<{ name: string; typed_config: Any; config_discovery: ExtensionConfigSource }> {}
+export interface LoadBalancingPolicy extends Fields<{ policies: readonly LoadBalancingPolicy_Policy[] }> {}
+export interface LoadBalancingPolicy_Policy extends Fields<{ typed_extension_config: TypedExtensionConfig }> {}
+export interface OutlierDetection extends Fields<{ consecutive_5xx: number; interval: Duration; base_ejection_time: Duration; max_ejection_percent: number; enforcing_consecutive_5xx: number; enforcing_success_rate: number; success_rate_minimum_hosts: number; success_rate_request_volume: number; success_rate_stdev_factor: number; consecutive_gateway_failure: number; enforcing_consecutive_gateway_failure: number; split_external_local_origin_errors: boolean; consecutive_local_origin_failure: number; enforcing_consecutive_local_origin_failure: number; enforcing_local_origin_success_rate: number; failure_percentage_threshold: number; enforcing_failure_percentage: number; enforcing_failure_percentage_local_origin: number; failure_percentage_minimum_hosts: number; failure_percentage_request_volume: number; max_ejection_time: Duration; max_ejection_time_jitter: Duration; successful_active_health_check_uneject_host: boolean; monitors: readonly TypedExtensionConfig[]; always_eject_one_host: boolean; detect_degraded_hosts: boolean }> {}
+export interface TrackClusterStats extends Fields<{ timeout_budgets: boolean; request_response_sizes: boolean; per_endpoint_stats: boolean }> {}
+export interface UpstreamConnectionOptions extends Fields<{ tcp_keepalive: TcpKeepalive; set_local_interface_name_on_upstream_connections: boolean; happy_eyeballs_config: UpstreamConnectionOptions_HappyEyeballsConfig }> {}
 export type UpstreamConnectionOptions_FirstAddressFamilyVersion = 'DEFAULT' | 'V4' | 'V6' | 'PIPE' | 'INTERNAL';
-export type UpstreamConnectionOptions_HappyEyeballsConfig = Fields<{ first_address_family_version: UpstreamConnectionOptions_FirstAddressFamilyVersion; first_address_family_count: number }>;
-export type HttpGenericBodyMatch = Fields<{ bytes_limit: number; patterns: readonly HttpGenericBodyMatch_GenericTextMatch[] }>;
-export type HttpGenericBodyMatch_GenericTextMatch = Fields<{ string_match: string; binary_match: string }>;
-export type HttpHeadersMatch = Fields<{ headers: readonly HeaderMatcher[] }>;
-export type MatchPredicate = Fields<{ or_match: MatchPredicate_MatchSet; and_match: MatchPredicate_MatchSet; not_match: MatchPredicate; any_match: boolean; http_request_headers_match: HttpHeadersMatch; http_request_trailers_match: HttpHeadersMatch; http_response_headers_match: HttpHeadersMatch; http_response_trailers_match: HttpHeadersMatch; http_request_generic_body_match: HttpGenericBodyMatch; http_response_generic_body_match: HttpGenericBodyMatch }>;
-export type MatchPredicate_MatchSet = Fields<{ rules: readonly MatchPredicate[] }>;
-export type CommonMutationRulesHeaderMutation = Fields<{ remove: string; append: HeaderValueOption; remove_on_match: HeaderMutation_RemoveOnMatch }>;
-export type HeaderMutation_RemoveOnMatch = Fields<{ key_matcher: TypeMatcherStringMatcher }>;
-export type Address = Fields<{ socket_address: SocketAddress; pipe: Pipe; envoy_internal_address: EnvoyInternalAddress }>;
-export type AggregatedConfigSource = MapOf<never>;
-export type AlternateProtocolsCacheOptions = Fields<{ name: string; max_entries: number; key_value_store_config: TypedExtensionConfig; prepopulated_entries: readonly AlternateProtocolsCacheOptions_AlternateProtocolsCacheEntry[]; canonical_suffixes: readonly string[] }>;
-export type AlternateProtocolsCacheOptions_AlternateProtocolsCacheEntry = Fields<{ hostname: string; port: number }>;
-export type ApiConfigSource = Fields<{ api_type: ApiConfigSource_ApiType; cluster_names: readonly string[]; refresh_delay: Duration; grpc_services: readonly GrpcService[]; request_timeout: Duration; rate_limit_settings: RateLimitSettings; set_node_on_first_message_only: boolean; transport_api_version: ApiVersion; config_validators: readonly TypedExtensionConfig[] }>;
+export interface UpstreamConnectionOptions_HappyEyeballsConfig extends Fields<{ first_address_family_version: UpstreamConnectionOptions_FirstAddressFamilyVersion; first_address_family_count: number }> {}
+export interface HttpGenericBodyMatch extends Fields<{ bytes_limit: number; patterns: readonly HttpGenericBodyMatch_GenericTextMatch[] }> {}
+export interface HttpGenericBodyMatch_GenericTextMatch extends Fields<{ string_match: string; binary_match: string }> {}
+export interface HttpHeadersMatch extends Fields<{ headers: readonly HeaderMatcher[] }> {}
+export interface MatchPredicate extends Fields<{ or_match: MatchPredicate_MatchSet; and_match: MatchPredicate_MatchSet; not_match: MatchPredicate; any_match: boolean; http_request_headers_match: HttpHeadersMatch; http_request_trailers_match: HttpHeadersMatch; http_response_headers_match: HttpHeadersMatch; http_response_trailers_match: HttpHeadersMatch; http_request_generic_body_match: HttpGenericBodyMatch; http_response_generic_body_match: HttpGenericBodyMatch }> {}
+export interface MatchPredicate_MatchSet extends Fields<{ rules: readonly MatchPredicate[] }> {}
+export interface CommonMutationRulesHeaderMutation extends Fields<{ remove: string; append: HeaderValueOption; remove_on_match: HeaderMutation_RemoveOnMatch }> {}
+export interface HeaderMutation_RemoveOnMatch extends Fields<{ key_matcher: TypeMatcherStringMatcher }> {}
+export interface Address extends Fields<{ socket_address: SocketAddress; pipe: Pipe; envoy_internal_address: EnvoyInternalAddress }> {}
+export interface AggregatedConfigSource extends MapOf<never> {}
+export interface AlternateProtocolsCacheOptions extends Fields<{ name: string; max_entries: number; key_value_store_config: TypedExtensionConfig; prepopulated_entries: readonly AlternateProtocolsCacheOptions_AlternateProtocolsCacheEntry[]; canonical_suffixes: readonly string[] }> {}
+export interface AlternateProtocolsCacheOptions_AlternateProtocolsCacheEntry extends Fields<{ hostname: string; port: number }> {}
+export interface ApiConfigSource extends Fields<{ api_type: ApiConfigSource_ApiType; cluster_names: readonly string[]; refresh_delay: Duration; grpc_services: readonly GrpcService[]; request_timeout: Duration; rate_limit_settings: RateLimitSettings; set_node_on_first_message_only: boolean; transport_api_version: ApiVersion; config_validators: readonly TypedExtensionConfig[] }> {}
 export type ApiConfigSource_ApiType = 'DEPRECATED_AND_UNAVAILABLE_DO_NOT_USE' | 'REST' | 'GRPC' | 'DELTA_GRPC' | 'AGGREGATED_GRPC' | 'AGGREGATED_DELTA_GRPC';
 export type ApiVersion = 'AUTO' | 'V2' | 'V3';
-export type BackoffStrategy = Fields<{ base_interval: Duration; max_interval: Duration }>;
-export type BindConfig = Fields<{ source_address: SocketAddress; freebind: boolean; socket_options: readonly SocketOption[]; extra_source_addresses: readonly ExtraSourceAddress[]; local_address_selector: TypedExtensionConfig; validate_network_namespaces: boolean }>;
-export type BuildVersion = Fields<{ version: SemanticVersion; metadata: Readonly<Record<string, unknown>> }>;
-export type CelExpressionConfig = Fields<{ enable_string_conversion: boolean; enable_string_concat: boolean; enable_string_functions: boolean }>;
-export type CidrRange = Fields<{ address_prefix: string; prefix_len: number }>;
-export type ConfigSource = Fields<{ api_config_source: ApiConfigSource; ads: AggregatedConfigSource; initial_fetch_timeout: Duration; self: SelfConfigSource; resource_api_version: ApiVersion; authorities: readonly Authority[]; path_config_source: PathConfigSource }>;
-export type DataSource = Fields<{ filename: string; inline_bytes: string; inline_string: string; environment_variable: string; watched_directory: WatchedDirectory }>;
-export type DnsResolverOptions = Fields<{ use_tcp_for_dns_lookups: boolean; no_default_search_domain: boolean }>;
-export type EnvoyInternalAddress = Fields<{ server_listener_name: string; endpoint_id: string }>;
-export type EventServiceConfig = Fields<{ grpc_service: GrpcService }>;
-export type Extension = Fields<{ name: string; category: string; version: BuildVersion; disabled: boolean; type_urls: readonly string[] }>;
-export type ExtensionConfigSource = Fields<{ config_source: ConfigSource; default_config: Any; apply_default_config_without_warming: boolean; type_urls: readonly string[] }>;
-export type ExtraSourceAddress = Fields<{ address: SocketAddress; socket_options: SocketOptionsOverride }>;
-export type GrpcService = Fields<{ envoy_grpc: GrpcService_EnvoyGrpc; google_grpc: GrpcService_GoogleGrpc; timeout: Duration; initial_metadata: readonly HeaderValue[]; retry_policy: CoreRetryPolicy }>;
-export type GrpcService_EnvoyGrpc = Fields<{ cluster_name: string; authority: string; retry_policy: CoreRetryPolicy; max_receive_message_length: number; skip_envoy_headers: boolean }>;
-export type GrpcService_GoogleGrpc = Fields<{ target_uri: string; channel_credentials: GrpcService_GoogleGrpc_ChannelCredentials; call_credentials: readonly GrpcService_GoogleGrpc_CallCredentials[]; stat_prefix: string; credentials_factory_name: string; config: Readonly<Record<string, unknown>>; per_stream_buffer_limit_bytes: number; channel_args: GrpcService_GoogleGrpc_ChannelArgs; channel_credentials_plugin: readonly Any[]; call_credentials_plugin: readonly Any[] }>;
-export type GrpcService_GoogleGrpc_CallCredentials = Fields<{ access_token: string; google_compute_engine: Empty; google_refresh_token: string; service_account_jwt_access: GrpcService_GoogleGrpc_CallCredentials_ServiceAccountJWTAccessCredentials; google_iam: GrpcService_GoogleGrpc_CallCredentials_GoogleIAMCredentials; from_plugin: GrpcService_GoogleGrpc_CallCredentials_MetadataCredentialsFromPlugin; sts_service: GrpcService_GoogleGrpc_CallCredentials_StsService }>;
-export type GrpcService_GoogleGrpc_CallCredentials_GoogleIAMCredentials = Fields<{ authorization_token: string; authority_selector: string }>;
-export type GrpcService_GoogleGrpc_CallCredentials_MetadataCredentialsFromPlugin = Fields<{ name: string; typed_config: Any }>;
-export type GrpcService_GoogleGrpc_CallCredentials_ServiceAccountJWTAccessCredentials = Fields<{ json_key: string; token_lifetime_seconds: number }>;
-export type GrpcService_GoogleGrpc_CallCredentials_StsService = Fields<{ token_exchange_service_uri: string; resource: string; audience: string; scope: string; requested_token_type: string; subject_token_path: string; subject_token_type: string; actor_token_path: string; actor_token_type: string }>;
-export type GrpcService_GoogleGrpc_ChannelArgs = Fields<{ args: MapOf<GrpcService_GoogleGrpc_ChannelArgs_Value> }>;
-export type GrpcService_GoogleGrpc_ChannelArgs_Value = Fields<{ string_value: string; int_value: number }>;
-export type GrpcService_GoogleGrpc_ChannelCredentials = Fields<{ ssl_credentials: GrpcService_GoogleGrpc_SslCredentials; google_default: Empty; local_credentials: GrpcService_GoogleGrpc_GoogleLocalCredentials }>;
-export type GrpcService_GoogleGrpc_GoogleLocalCredentials = MapOf<never>;
-export type GrpcService_GoogleGrpc_SslCredentials = Fields<{ root_certs: DataSource; private_key: DataSource; cert_chain: DataSource }>;
-export type HeaderValue = Fields<{ key: string; value: string; raw_value: string }>;
-export type HeaderValueOption = Fields<{ header: HeaderValue; append_action: HeaderValueOption_HeaderAppendAction; keep_empty_value: boolean }>;
+export interface BackoffStrategy extends Fields<{ base_interval: Duration; max_interval: Duration }> {}
+export interface BindConfig extends Fields<{ source_address: SocketAddress; freebind: boolean; socket_options: readonly SocketOption[]; extra_source_addresses: readonly ExtraSourceAddress[]; local_address_selector: TypedExtensionConfig; validate_network_namespaces: boolean }> {}
+export interface BuildVersion extends Fields<{ version: SemanticVersion; metadata: Readonly<Record<string, unknown>> }> {}
+export interface CelExpressionConfig extends Fields<{ enable_string_conversion: boolean; enable_string_concat: boolean; enable_string_functions: boolean }> {}
+export interface CidrRange extends Fields<{ address_prefix: string; prefix_len: number }> {}
+export interface ConfigSource extends Fields<{ api_config_source: ApiConfigSource; ads: AggregatedConfigSource; initial_fetch_timeout: Duration; self: SelfConfigSource; resource_api_version: ApiVersion; authorities: readonly Authority[]; path_config_source: PathConfigSource }> {}
+export interface DataSource extends Fields<{ filename: string; inline_bytes: string; inline_string: string; environment_variable: string; watched_directory: WatchedDirectory }> {}
+export interface DnsResolverOptions extends Fields<{ use_tcp_for_dns_lookups: boolean; no_default_search_domain: boolean }> {}
+export interface EnvoyInternalAddress extends Fields<{ server_listener_name: string; endpoint_id: string }> {}
+export interface EventServiceConfig extends Fields<{ grpc_service: GrpcService }> {}
+export interface Extension extends Fields<{ name: string; category: string; version: BuildVersion; disabled: boolean; type_urls: readonly string[] }> {}
+export interface ExtensionConfigSource extends Fields<{ config_source: ConfigSource; default_config: Any; apply_default_config_without_warming: boolean; type_urls: readonly string[] }> {}
+export interface ExtraSourceAddress extends Fields<{ address: SocketAddress; socket_options: SocketOptionsOverride }> {}
+export interface GrpcService extends Fields<{ envoy_grpc: GrpcService_EnvoyGrpc; google_grpc: GrpcService_GoogleGrpc; timeout: Duration; initial_metadata: readonly HeaderValue[]; retry_policy: CoreRetryPolicy }> {}
+export interface GrpcService_EnvoyGrpc extends Fields<{ cluster_name: string; authority: string; retry_policy: CoreRetryPolicy; max_receive_message_length: number; skip_envoy_headers: boolean }> {}
+export interface GrpcService_GoogleGrpc extends Fields<{ target_uri: string; channel_credentials: GrpcService_GoogleGrpc_ChannelCredentials; call_credentials: readonly GrpcService_GoogleGrpc_CallCredentials[]; stat_prefix: string; credentials_factory_name: string; config: Readonly<Record<string, unknown>>; per_stream_buffer_limit_bytes: number; channel_args: GrpcService_GoogleGrpc_ChannelArgs; channel_credentials_plugin: readonly Any[]; call_credentials_plugin: readonly Any[] }> {}
+export interface GrpcService_GoogleGrpc_CallCredentials extends Fields<{ access_token: string; google_compute_engine: Empty; google_refresh_token: string; service_account_jwt_access: GrpcService_GoogleGrpc_CallCredentials_ServiceAccountJWTAccessCredentials; google_iam: GrpcService_GoogleGrpc_CallCredentials_GoogleIAMCredentials; from_plugin: GrpcService_GoogleGrpc_CallCredentials_MetadataCredentialsFromPlugin; sts_service: GrpcService_GoogleGrpc_CallCredentials_StsService }> {}
+export interface GrpcService_GoogleGrpc_CallCredentials_GoogleIAMCredentials extends Fields<{ authorization_token: string; authority_selector: string }> {}
+export interface GrpcService_GoogleGrpc_CallCredentials_MetadataCredentialsFromPlugin extends Fields<{ name: string; typed_config: Any }> {}
+export interface GrpcService_GoogleGrpc_CallCredentials_ServiceAccountJWTAccessCredentials extends Fields<{ json_key: string; token_lifetime_seconds: number }> {}
+export interface GrpcService_GoogleGrpc_CallCredentials_StsService extends Fields<{ token_exchange_service_uri: string; resource: string; audience: string; scope: string; requested_token_type: string; subject_token_path: string; subject_token_type: string; actor_token_path: string; actor_token_type: string }> {}
+export interface GrpcService_GoogleGrpc_ChannelArgs extends Fields<{ args: MapOf<GrpcService_GoogleGrpc_ChannelArgs_Value> }> {}
+export interface GrpcService_GoogleGrpc_ChannelArgs_Value extends Fields<{ string_value: string; int_value: number }> {}
+export interface GrpcService_GoogleGrpc_ChannelCredentials extends Fields<{ ssl_credentials: GrpcService_GoogleGrpc_SslCredentials; google_default: Empty; local_credentials: GrpcService_GoogleGrpc_GoogleLocalCredentials }> {}
+export interface GrpcService_GoogleGrpc_GoogleLocalCredentials extends MapOf<never> {}
+export interface GrpcService_GoogleGrpc_SslCredentials extends Fields<{ root_certs: DataSource; private_key: DataSource; cert_chain: DataSource }> {}
+export interface HeaderValue extends Fields<{ key: string; value: string; raw_value: string }> {}
+export interface HeaderValueOption extends Fields<{ header: HeaderValue; append_action: HeaderValueOption_HeaderAppendAction; keep_empty_value: boolean }> {}
 export type HeaderValueOption_HeaderAppendAction = 'APPEND_IF_EXISTS_OR_ADD' | 'ADD_IF_ABSENT' | 'OVERWRITE_IF_EXISTS_OR_ADD' | 'OVERWRITE_IF_EXISTS';
-export type HealthCheck = Fields<{ timeout: Duration; interval: Duration; interval_jitter: Duration; unhealthy_threshold: number; healthy_threshold: number; alt_port: number; reuse_connection: boolean; http_health_check: HealthCheck_HttpHealthCheck; tcp_health_check: HealthCheck_TcpHealthCheck; grpc_health_check: HealthCheck_GrpcHealthCheck; no_traffic_interval: Duration; custom_health_check: HealthCheck_CustomHealthCheck; unhealthy_interval: Duration; unhealthy_edge_interval: Duration; healthy_edge_interval: Duration; interval_jitter_percent: number; always_log_health_check_failures: boolean; initial_jitter: Duration; tls_options: HealthCheck_TlsOptions; event_service: EventServiceConfig; transport_socket_match_criteria: Readonly<Record<string, unknown>>; no_traffic_healthy_interval: Duration; event_logger: readonly TypedExtensionConfig[]; always_log_health_check_success: boolean; name: string }>;
-export type HealthCheck_CustomHealthCheck = Fields<{ name: string; typed_config: Any }>;
-export type HealthCheck_GrpcHealthCheck = Fields<{ service_name: string; authority: string; initial_metadata: readonly HeaderValueOption[] }>;
-export type HealthCheck_HttpHealthCheck = Fields<{ host: string; path: string; send: HealthCheck_Payload; receive: readonly HealthCheck_Payload[]; request_headers_to_add: readonly HeaderValueOption[]; request_headers_to_remove: readonly string[]; expected_statuses: readonly Int64Range[]; codec_client_type: CodecClientType; service_name_matcher: TypeMatcherStringMatcher; retriable_statuses: readonly Int64Range[]; method: RequestMethod; response_buffer_size: number; use_alpn_protocol: boolean }>;
-export type HealthCheck_Payload = Fields<{ text: string; binary: string }>;
-export type HealthCheck_TcpHealthCheck = Fields<{ send: HealthCheck_Payload; receive: readonly HealthCheck_Payload[]; proxy_protocol_config: ProxyProtocolConfig }>;
-export type HealthCheck_TlsOptions = Fields<{ alpn_protocols: readonly string[] }>;
+export interface HealthCheck extends Fields<{ timeout: Duration; interval: Duration; interval_jitter: Duration; unhealthy_threshold: number; healthy_threshold: number; alt_port: number; reuse_connection: boolean; http_health_check: HealthCheck_HttpHealthCheck; tcp_health_check: HealthCheck_TcpHealthCheck; grpc_health_check: HealthCheck_GrpcHealthCheck; no_traffic_interval: Duration; custom_health_check: HealthCheck_CustomHealthCheck; unhealthy_interval: Duration; unhealthy_edge_interval: Duration; healthy_edge_interval: Duration; interval_jitter_percent: number; always_log_health_check_failures: boolean; initial_jitter: Duration; tls_options: HealthCheck_TlsOptions; event_service: EventServiceConfig; transport_socket_match_criteria: Readonly<Record<string, unknown>>; no_traffic_healthy_interval: Duration; event_logger: readonly TypedExtensionConfig[]; always_log_health_check_success: boolean; name: string }> {}
+export interface HealthCheck_CustomHealthCheck extends Fields<{ name: string; typed_config: Any }> {}
+export interface HealthCheck_GrpcHealthCheck extends Fields<{ service_name: string; authority: string; initial_metadata: readonly HeaderValueOption[] }> {}
+export interface HealthCheck_HttpHealthCheck extends Fields<{ host: string; path: string; send: HealthCheck_Payload; receive: readonly HealthCheck_Payload[]; request_headers_to_add: readonly HeaderValueOption[]; request_headers_to_remove: readonly string[]; expected_statuses: readonly Int64Range[]; codec_client_type: CodecClientType; service_name_matcher: TypeMatcherStringMatcher; retriable_statuses: readonly Int64Range[]; method: RequestMethod; response_buffer_size: number; use_alpn_protocol: boolean }> {}
+export interface HealthCheck_Payload extends Fields<{ text: string; binary: string }> {}
+export interface HealthCheck_TcpHealthCheck extends Fields<{ send: HealthCheck_Payload; receive: readonly HealthCheck_Payload[]; proxy_protocol_config: ProxyProtocolConfig }> {}
+export interface HealthCheck_TlsOptions extends Fields<{ alpn_protocols: readonly string[] }> {}
 export type HealthStatus = 'UNKNOWN' | 'HEALTHY' | 'UNHEALTHY' | 'DRAINING' | 'TIMEOUT' | 'DEGRADED';
-export type HealthStatusSet = Fields<{ statuses: readonly HealthStatus[] }>;
-export type Http1ProtocolOptions = Fields<{ allow_absolute_url: boolean; accept_http_10: boolean; default_host_for_http_10: string; header_key_format: Http1ProtocolOptions_HeaderKeyFormat; enable_trailers: boolean; allow_chunked_length: boolean; override_stream_error_on_invalid_http_message: boolean; send_fully_qualified_url: boolean; allow_custom_methods: boolean; ignore_http_11_upgrade: readonly TypeMatcherStringMatcher[] }>;
-export type Http1ProtocolOptions_HeaderKeyFormat = Fields<{ proper_case_words: Http1ProtocolOptions_HeaderKeyFormat_ProperCaseWords; stateful_formatter: TypedExtensionConfig }>;
-export type Http1ProtocolOptions_HeaderKeyFormat_ProperCaseWords = MapOf<never>;
-export type Http2ProtocolOptions = Fields<{ hpack_table_size: number; max_concurrent_streams: number; initial_stream_window_size: number; initial_connection_window_size: number; allow_connect: boolean; allow_metadata: boolean; max_outbound_frames: number; max_outbound_control_frames: number; max_consecutive_inbound_frames_with_empty_payload: number; max_inbound_priority_frames_per_stream: number; max_inbound_window_update_frames_per_data_frame_sent: number; custom_settings_parameters: readonly Http2ProtocolOptions_SettingsParameter[]; override_stream_error_on_invalid_http_message: boolean; connection_keepalive: KeepaliveSettings; use_oghttp2_codec: boolean; max_metadata_size: number; enable_huffman_encoding: boolean; max_header_field_size_kb: number; disallow_obs_text: boolean; stream_reset_burst: number; stream_reset_rate: number }>;
-export type Http2ProtocolOptions_SettingsParameter = Fields<{ identifier: number; value: number }>;
-export type Http3ProtocolOptions = Fields<{ quic_protocol_options: CoreQuicProtocolOptions; override_stream_error_on_invalid_http_message: boolean; allow_extended_connect: boolean; allow_metadata: boolean; disable_qpack: boolean; disable_connection_flow_control_for_streams: boolean; disallow_obs_text: boolean }>;
-export type HttpProtocolOptions = Fields<{ idle_timeout: Duration; max_headers_count: number; max_connection_duration: Duration; max_stream_duration: Duration; headers_with_underscores_action: HttpProtocolOptions_HeadersWithUnderscoresAction; max_requests_per_connection: number; max_response_headers_kb: number; max_connection_duration_jitter: Percent }>;
+export interface HealthStatusSet extends Fields<{ statuses: readonly HealthStatus[] }> {}
+export interface Http1ProtocolOptions extends Fields<{ allow_absolute_url: boolean; accept_http_10: boolean; default_host_for_http_10: string; header_key_format: Http1ProtocolOptions_HeaderKeyFormat; enable_trailers: boolean; allow_chunked_length: boolean; override_stream_error_on_invalid_http_message: boolean; send_fully_qualified_url: boolean; allow_custom_methods: boolean; ignore_http_11_upgrade: readonly TypeMatcherStringMatcher[] }> {}
+export interface Http1ProtocolOptions_HeaderKeyFormat extends Fields<{ proper_case_words: Http1ProtocolOptions_HeaderKeyFormat_ProperCaseWords; stateful_formatter: TypedExtensionConfig }> {}
+export interface Http1ProtocolOptions_HeaderKeyFormat_ProperCaseWords extends MapOf<never> {}
+export interface Http2ProtocolOptions extends Fields<{ hpack_table_size: number; max_concurrent_streams: number; initial_stream_window_size: number; initial_connection_window_size: number; allow_connect: boolean; allow_metadata: boolean; max_outbound_frames: number; max_outbound_control_frames: number; max_consecutive_inbound_frames_with_empty_payload: number; max_inbound_priority_frames_per_stream: number; max_inbound_window_update_frames_per_data_frame_sent: number; custom_settings_parameters: readonly Http2ProtocolOptions_SettingsParameter[]; override_stream_error_on_invalid_http_message: boolean; connection_keepalive: KeepaliveSettings; use_oghttp2_codec: boolean; max_metadata_size: number; enable_huffman_encoding: boolean; max_header_field_size_kb: number; disallow_obs_text: boolean; stream_reset_burst: number; stream_reset_rate: number }> {}
+export interface Http2ProtocolOptions_SettingsParameter extends Fields<{ identifier: number; value: number }> {}
+export interface Http3ProtocolOptions extends Fields<{ quic_protocol_options: CoreQuicProtocolOptions; override_stream_error_on_invalid_http_message: boolean; allow_extended_connect: boolean; allow_metadata: boolean; disable_qpack: boolean; disable_connection_flow_control_for_streams: boolean; disallow_obs_text: boolean }> {}
+export interface HttpProtocolOptions extends Fields<{ idle_timeout: Duration; max_headers_count: number; max_connection_duration: Duration; max_stream_duration: Duration; headers_with_underscores_action: HttpProtocolOptions_HeadersWithUnderscoresAction; max_requests_per_connection: number; max_response_headers_kb: number; max_connection_duration_jitter: Percent }> {}
 export type HttpProtocolOptions_HeadersWithUnderscoresAction = 'ALLOW' | 'REJECT_REQUEST' | 'DROP_HEADER';
-export type JsonFormatOptions = MapOf<never>;
-export type KeepaliveSettings = Fields<{ interval: Duration; timeout: Duration; interval_jitter: Percent; connection_idle_interval: Duration }>;
-export type KeyValueAppend = Fields<{ action: KeyValueAppend_KeyValueAppendAction; record: KeyValuePair }>;
+export interface JsonFormatOptions extends MapOf<never> {}
+export interface KeepaliveSettings extends Fields<{ interval: Duration; timeout: Duration; interval_jitter: Percent; connection_idle_interval: Duration }> {}
+export interface KeyValueAppend extends Fields<{ action: KeyValueAppend_KeyValueAppendAction; record: KeyValuePair }> {}
 export type KeyValueAppend_KeyValueAppendAction = 'APPEND_IF_EXISTS_OR_ADD' | 'ADD_IF_ABSENT' | 'OVERWRITE_IF_EXISTS_OR_ADD' | 'OVERWRITE_IF_EXISTS';
-export type KeyValueMutation = Fields<{ append: KeyValueAppend; remove: string }>;
-export type KeyValuePair = Fields<{ key: string; value: unknown }>;
-export type Locality = Fields<{ region: string; zone: string; sub_zone: string }>;
-export type Metadata = Fields<{ filter_metadata: MapOf<Readonly<Record<string, unknown>>>; typed_filter_metadata: MapOf<Any> }>;
-export type Node = Fields<{ id: string; cluster: string; metadata: Readonly<Record<string, unknown>>; locality: Locality; user_agent_name: string; user_agent_version: string; user_agent_build_version: BuildVersion; extensions: readonly Extension[]; client_features: readonly string[]; dynamic_parameters: MapOf<ContextParams> }>;
-export type PathConfigSource = Fields<{ path: string; watched_directory: WatchedDirectory; poll_interval: Duration }>;
-export type Pipe = Fields<{ path: string; mode: number }>;
-export type ProxyProtocolConfig = Fields<{ version: ProxyProtocolConfig_Version; pass_through_tlvs: ProxyProtocolPassThroughTLVs; added_tlvs: readonly TlvEntry[] }>;
+export interface KeyValueMutation extends Fields<{ append: KeyValueAppend; remove: string }> {}
+export interface KeyValuePair extends Fields<{ key: string; value: unknown }> {}
+export interface Locality extends Fields<{ region: string; zone: string; sub_zone: string }> {}
+export interface Metadata extends Fields<{ filter_metadata: MapOf<Readonly<Record<string, unknown>>>; typed_filter_metadata: MapOf<Any> }> {}
+export interface Node extends Fields<{ id: string; cluster: string; metadata: Readonly<Record<string, unknown>>; locality: Locality; user_agent_name: string; user_agent_version: string; user_agent_build_version: BuildVersion; extensions: readonly Extension[]; client_features: readonly string[]; dynamic_parameters: MapOf<ContextParams> }> {}
+export interface PathConfigSource extends Fields<{ path: string; watched_directory: WatchedDirectory; poll_interval: Duration }> {}
+export interface Pipe extends Fields<{ path: string; mode: number }> {}
+export interface ProxyProtocolConfig extends Fields<{ version: ProxyProtocolConfig_Version; pass_through_tlvs: ProxyProtocolPassThroughTLVs; added_tlvs: readonly TlvEntry[] }> {}
 export type ProxyProtocolConfig_Version = 'V1' | 'V2';
-export type ProxyProtocolPassThroughTLVs = Fields<{ match_type: ProxyProtocolPassThroughTLVs_PassTLVsMatchType; tlv_type: readonly number[] }>;
+export interface ProxyProtocolPassThroughTLVs extends Fields<{ match_type: ProxyProtocolPassThroughTLVs_PassTLVsMatchType; tlv_type: readonly number[] }> {}
 export type ProxyProtocolPassThroughTLVs_PassTLVsMatchType = 'INCLUDE_ALL' | 'INCLUDE';
-export type QuicKeepAliveSettings = Fields<{ max_interval: Duration; initial_interval: Duration }>;
-export type CoreQuicProtocolOptions = Fields<{ max_concurrent_streams: number; initial_stream_window_size: number; initial_connection_window_size: number; num_timeouts_to_trigger_port_migration: number; connection_keepalive: QuicKeepAliveSettings; connection_options: string; client_connection_options: string; idle_network_timeout: Duration; max_packet_length: number; client_packet_writer: TypedExtensionConfig; connection_migration: QuicProtocolOptions_ConnectionMigrationSettings; memory_reduction_timeout: Duration; enable_scone: boolean }>;
-export type QuicProtocolOptions_ConnectionMigrationSettings = Fields<{ migrate_idle_connections: QuicProtocolOptions_ConnectionMigrationSettings_MigrateIdleConnectionSettings; max_time_on_non_default_network: Duration }>;
-export type QuicProtocolOptions_ConnectionMigrationSettings_MigrateIdleConnectionSettings = Fields<{ max_idle_time_before_migration: Duration }>;
-export type RateLimitSettings = Fields<{ max_tokens: number; fill_rate: number }>;
+export interface QuicKeepAliveSettings extends Fields<{ max_interval: Duration; initial_interval: Duration }> {}
+export interface CoreQuicProtocolOptions extends Fields<{ max_concurrent_streams: number; initial_stream_window_size: number; initial_connection_window_size: number; num_timeouts_to_trigger_port_migration: number; connection_keepalive: QuicKeepAliveSettings; connection_options: string; client_connection_options: string; idle_network_timeout: Duration; max_packet_length: number; client_packet_writer: TypedExtensionConfig; connection_migration: QuicProtocolOptions_ConnectionMigrationSettings; memory_reduction_timeout: Duration; enable_scone: boolean }> {}
+export interface QuicProtocolOptions_ConnectionMigrationSettings extends Fields<{ migrate_idle_connections: QuicProtocolOptions_ConnectionMigrationSettings_MigrateIdleConnectionSettings; max_time_on_non_default_network: Duration }> {}
+export interface QuicProtocolOptions_ConnectionMigrationSettings_MigrateIdleConnectionSettings extends Fields<{ max_idle_time_before_migration: Duration }> {}
+export interface RateLimitSettings extends Fields<{ max_tokens: number; fill_rate: number }> {}
 export type RequestMethod = 'METHOD_UNSPECIFIED' | 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE' | 'CONNECT' | 'OPTIONS' | 'TRACE' | 'PATCH';
-export type CoreRetryPolicy = Fields<{ retry_back_off: BackoffStrategy; num_retries: number; retry_on: string; retry_priority: CoreRetryPolicyRetryPriority; retry_host_predicate: readonly CoreRetryPolicyRetryHostPredicate[]; host_selection_retry_max_attempts: number }>;
-export type CoreRetryPolicyRetryHostPredicate = Fields<{ name: string; typed_config: Any }>;
-export type CoreRetryPolicyRetryPriority = Fields<{ name: string; typed_config: Any }>;
+export interface CoreRetryPolicy extends Fields<{ retry_back_off: BackoffStrategy; num_retries: number; retry_on: string; retry_priority: CoreRetryPolicyRetryPriority; retry_host_predicate: readonly CoreRetryPolicyRetryHostPredicate[]; host_selection_retry_max_attempts: number }> {}
+export interface CoreRetryPolicyRetryHostPredicate extends Fields<{ name: string; typed_config: Any }> {}
+export interface CoreRetryPolicyRetryPriority extends Fields<{ name: string; typed_config: Any }> {}
 export type RoutingPriority = 'DEFAULT' | 'HIGH';
-export type RuntimeDouble = Fields<{ default_value: number; runtime_key: string }>;
-export type RuntimeFeatureFlag = Fields<{ default_value: boolean; runtime_key: string }>;
-export type RuntimeFractionalPercent = Fields<{ default_value: FractionalPercent; runtime_key: string }>;
-export type RuntimeUInt32 = Fields<{ default_value: number; runtime_key: string }>;
-export type RuntimeUInt64 = Fields<{ default_value: number; runtime_key: string }>;
-export type SchemeHeaderTransformation = Fields<{ scheme_to_overwrite: string; match_upstream: boolean }>;
-export type SelfConfigSource = Fields<{ transport_api_version: ApiVersion }>;
-export type SocketAddress = Fields<{ protocol: SocketAddress_Protocol; address: string; port_value: number; named_port: string; resolver_name: string; ipv4_compat: boolean; network_namespace_filepath: string }>;
+export interface RuntimeDouble extends Fields<{ default_value: number; runtime_key: string }> {}
+export interface RuntimeFeatureFlag extends Fields<{ default_value: boolean; runtime_key: string }> {}
+export interface RuntimeFractionalPercent extends Fields<{ default_value: FractionalPercent; runtime_key: string }> {}
+export interface RuntimeUInt32 extends Fields<{ default_value: number; runtime_key: string }> {}
+export interface RuntimeUInt64 extends Fields<{ default_value: number; runtime_key: string }> {}
+export interface SchemeHeaderTransformation extends Fields<{ scheme_to_overwrite: string; match_upstream: boolean }> {}
+export interface SelfConfigSource extends Fields<{ transport_api_version: ApiVersion }> {}
+export interface SocketAddress extends Fields<{ protocol: SocketAddress_Protocol; address: string; port_value: number; named_port: string; resolver_name: string; ipv4_compat: boolean; network_namespace_filepath: string }> {}
 export type SocketAddress_Protocol = 'TCP' | 'UDP';
-export type SocketCmsgHeaders = Fields<{ level: number; type: number; expected_size: number }>;
-export type SocketOption = Fields<{ description: string; level: number; name: number; int_value: number; buf_value: string; state: SocketOption_SocketState; type: SocketOption_SocketType; ip_version: SocketOption_SocketIpVersion }>;
+export interface SocketCmsgHeaders extends Fields<{ level: number; type: number; expected_size: number }> {}
+export interface SocketOption extends Fields<{ description: string; level: number; name: number; int_value: number; buf_value: string; state: SocketOption_SocketState; type: SocketOption_SocketType; ip_version: SocketOption_SocketIpVersion }> {}
 export type SocketOption_SocketIpVersion = 'SOCKET_IP_VERSION_UNSPECIFIED' | 'SOCKET_IP_VERSION_IPV4' | 'SOCKET_IP_VERSION_IPV6';
 export type SocketOption_SocketState = 'STATE_PREBIND' | 'STATE_BOUND' | 'STATE_LISTENING';
-export type SocketOption_SocketType = Fields<{ stream: SocketOption_SocketType_Stream; datagram: SocketOption_SocketType_Datagram }>;
-export type SocketOption_SocketType_Datagram = MapOf<never>;
-export type SocketOption_SocketType_Stream = MapOf<never>;
-export type SocketOptionsOverride = Fields<{ socket_options: readonly SocketOption[] }>;
-export type SubstitutionFormatString = Fields<{ json_format: Readonly<Record<string, unknown>>; omit_empty_values: boolean; content_type: string; text_format_source: DataSource; formatters: readonly TypedExtensionConfig[]; json_format_options: JsonFormatOptions }>;
-export type TcpKeepalive = Fields<{ keepalive_probes: number; keepalive_time: number; keepalive_interval: number }>;
-export type TlvEntry = Fields<{ type: number; value: string; format_string: SubstitutionFormatString }>;
+export interface SocketOption_SocketType extends Fields<{ stream: SocketOption_SocketType_Stream; datagram: SocketOption_SocketType_Datagram }> {}
+export interface SocketOption_SocketType_Datagram extends MapOf<never> {}
+export interface SocketOption_SocketType_Stream extends MapOf<never> {}
+export interface SocketOptionsOverride extends Fields<{ socket_options: readonly SocketOption[] }> {}
+export interface SubstitutionFormatString extends Fields<{ json_format: Readonly<Record<string, unknown>>; omit_empty_values: boolean; content_type: string; text_format_source: DataSource; formatters: readonly TypedExtensionConfig[]; json_format_options: JsonFormatOptions }> {}
+export interface TcpKeepalive extends Fields<{ keepalive_probes: number; keepalive_time: number; keepalive_interval: number }> {}
+export interface TlvEntry extends Fields<{ type: number; value: string; format_string: SubstitutionFormatString }> {}
 export type TrafficDirection = 'UNSPECIFIED' | 'INBOUND' | 'OUTBOUND';
-export type TransportSocket = Fields<{ name: string; typed_config: Any }>;
-export type TypedExtensionConfig = Fields<{ name: string; typed_config: Any }>;
-export type UdpSocketConfig = Fields<{ max_rx_datagram_size: number; prefer_gro: boolean }>;
-export type UpstreamHttpProtocolOptions = Fields<{ auto_sni: boolean; auto_san_validation: boolean; override_auto_sni_header: string }>;
-export type WatchedDirectory = Fields<{ path: string; watch_modify: boolean }>;
-export type ClusterLoadAssignment = Fields<{ cluster_name: string; endpoints: readonly LocalityLbEndpoints[]; policy: ClusterLoadAssignment_Policy; named_endpoints: MapOf<Endpoint> }>;
-export type ClusterLoadAssignment_Policy = Fields<{ drop_overloads: readonly ClusterLoadAssignment_Policy_DropOverload[]; overprovisioning_factor: number; endpoint_stale_after: Duration; weighted_priority_health: boolean }>;
-export type ClusterLoadAssignment_Policy_DropOverload = Fields<{ category: string; drop_percentage: FractionalPercent }>;
-export type Endpoint = Fields<{ address: Address; health_check_config: Endpoint_HealthCheckConfig; hostname: string; additional_addresses: readonly Endpoint_AdditionalAddress[]; observability_name: string }>;
-export type Endpoint_AdditionalAddress = Fields<{ address: Address }>;
-export type Endpoint_HealthCheckConfig = Fields<{ port_value: number; hostname: string; address: Address; disable_active_health_check: boolean }>;
-export type LbEndpoint = Fields<{ endpoint: Endpoint; health_status: HealthStatus; metadata: Metadata; load_balancing_weight: number; endpoint_name: string }>;
-export type LedsClusterLocalityConfig = Fields<{ leds_config: ConfigSource; leds_collection_name: string }>;
-export type LocalityLbEndpoints = Fields<{ locality: Locality; lb_endpoints: readonly LbEndpoint[]; load_balancing_weight: number; priority: number; proximity: number; leds_cluster_locality_config: LedsClusterLocalityConfig; metadata: Metadata }>;
-export type AdditionalAddress = Fields<{ address: Address; socket_options: SocketOptionsOverride; tcp_keepalive: TcpKeepalive }>;
-export type ApiListener = Fields<{ api_listener: Any }>;
-export type Filter = Fields<{ name: string; typed_config: Any; config_discovery: ExtensionConfigSource }>;
-export type FilterChain = Fields<{ filter_chain_match: FilterChainMatch; filters: readonly Filter[]; metadata: Metadata; transport_socket: TransportSocket; name: string; transport_socket_connect_timeout: Duration }>;
-export type FilterChainMatch = Fields<{ prefix_ranges: readonly CidrRange[]; address_suffix: string; suffix_len: number; source_prefix_ranges: readonly CidrRange[]; source_ports: readonly number[]; destination_port: number; transport_protocol: string; application_protocols: readonly string[]; server_names: readonly string[]; source_type: FilterChainMatch_ConnectionSourceType; direct_source_prefix_ranges: readonly CidrRange[] }>;
+export interface TransportSocket extends Fields<{ name: string; typed_config: Any }> {}
+export interface TypedExtensionConfig extends Fields<{ name: string; typed_config: Any }> {}
+export interface UdpSocketConfig extends Fields<{ max_rx_datagram_size: number; prefer_gro: boolean }> {}
+export interface UpstreamHttpProtocolOptions extends Fields<{ auto_sni: boolean; auto_san_validation: boolean; override_auto_sni_header: string }> {}
+export interface WatchedDirectory extends Fields<{ path: string; watch_modify: boolean }> {}
+export interface ClusterLoadAssignment extends Fields<{ cluster_name: string; endpoints: readonly LocalityLbEndpoints[]; policy: ClusterLoadAssignment_Policy; named_endpoints: MapOf<Endpoint> }> {}
+export interface ClusterLoadAssignment_Policy extends Fields<{ drop_overloads: readonly ClusterLoadAssignment_Policy_DropOverload[]; overprovisioning_factor: number; endpoint_stale_after: Duration; weighted_priority_health: boolean }> {}
+export interface ClusterLoadAssignment_Policy_DropOverload extends Fields<{ category: string; drop_percentage: FractionalPercent }> {}
+export interface Endpoint extends Fields<{ address: Address; health_check_config: Endpoint_HealthCheckConfig; hostname: string; additional_addresses: readonly Endpoint_AdditionalAddress[]; observability_name: string }> {}
+export interface Endpoint_AdditionalAddress extends Fields<{ address: Address }> {}
+export interface Endpoint_HealthCheckConfig extends Fields<{ port_value: number; hostname: string; address: Address; disable_active_health_check: boolean }> {}
+export interface LbEndpoint extends Fields<{ endpoint: Endpoint; health_status: HealthStatus; metadata: Metadata; load_balancing_weight: number; endpoint_name: string }> {}
+export interface LedsClusterLocalityConfig extends Fields<{ leds_config: ConfigSource; leds_collection_name: string }> {}
+export interface LocalityLbEndpoints extends Fields<{ locality: Locality; lb_endpoints: readonly LbEndpoint[]; load_balancing_weight: number; priority: number; proximity: number; leds_cluster_locality_config: LedsClusterLocalityConfig; metadata: Metadata }> {}
+export interface AdditionalAddress extends Fields<{ address: Address; socket_options: SocketOptionsOverride; tcp_keepalive: TcpKeepalive }> {}
+export interface ApiListener extends Fields<{ api_listener: Any }> {}
+export interface Filter extends Fields<{ name: string; typed_config: Any; config_discovery: ExtensionConfigSource }> {}
+export interface FilterChain extends Fields<{ filter_chain_match: FilterChainMatch; filters: readonly Filter[]; metadata: Metadata; transport_socket: TransportSocket; name: string; transport_socket_connect_timeout: Duration }> {}
+export interface FilterChainMatch extends Fields<{ prefix_ranges: readonly CidrRange[]; address_suffix: string; suffix_len: number; source_prefix_ranges: readonly CidrRange[]; source_ports: readonly number[]; destination_port: number; transport_protocol: string; application_protocols: readonly string[]; server_names: readonly string[]; source_type: FilterChainMatch_ConnectionSourceType; direct_source_prefix_ranges: readonly CidrRange[] }> {}
 export type FilterChainMatch_ConnectionSourceType = 'ANY' | 'SAME_IP_OR_LOOPBACK' | 'EXTERNAL';
-export type Listener = Fields<{ name: string; address: Address; filter_chains: readonly FilterChain[]; use_original_dst: boolean; per_connection_buffer_limit_bytes: number; metadata: Metadata; drain_type: Listener_DrainType; listener_filters: readonly ListenerFilter[]; transparent: boolean; freebind: boolean; tcp_fast_open_queue_length: number; socket_options: readonly SocketOption[]; listener_filters_timeout: Duration; traffic_direction: TrafficDirection; continue_on_listener_filters_timeout: boolean; udp_listener_config: UdpListenerConfig; api_listener: ApiListener; connection_balance_config: Listener_ConnectionBalanceConfig; access_log: readonly AccessLog[]; tcp_backlog_size: number; default_filter_chain: FilterChain; bind_to_port: boolean; internal_listener: Listener_InternalListenerConfig; stat_prefix: string; enable_reuse_port: boolean; enable_mptcp: boolean; ignore_global_conn_limit: boolean; filter_chain_matcher: Matcher; additional_addresses: readonly AdditionalAddress[]; max_connections_to_accept_per_socket_event: number; bypass_overload_manager: boolean; fcds_config: Listener_FcdsConfig; tcp_keepalive: TcpKeepalive; per_connection_buffer_high_watermark_timeout: Duration; stats_matcher: StatsMatcher }>;
-export type Listener_ConnectionBalanceConfig = Fields<{ exact_balance: Listener_ConnectionBalanceConfig_ExactBalance; extend_balance: TypedExtensionConfig; cpu_locality_balance: Listener_ConnectionBalanceConfig_CpuLocalityBalance }>;
-export type Listener_ConnectionBalanceConfig_CpuLocalityBalance = MapOf<never>;
-export type Listener_ConnectionBalanceConfig_ExactBalance = MapOf<never>;
+export interface Listener extends Fields<{ name: string; address: Address; filter_chains: readonly FilterChain[]; use_original_dst: boolean; per_connection_buffer_limit_bytes: number; metadata: Metadata; drain_type: Listener_DrainType; listener_filters: readonly ListenerFilter[]; transparent: boolean; freebind: boolean; tcp_fast_open_queue_length: number; socket_options: readonly SocketOption[]; listener_filters_timeout: Duration; traffic_direction: TrafficDirection; continue_on_listener_filters_timeout: boolean; udp_listener_config: UdpListenerConfig; api_listener: ApiListener; connection_balance_config: Listener_ConnectionBalanceConfig; access_log: readonly AccessLog[]; tcp_backlog_size: number; default_filter_chain: FilterChain; bind_to_port: boolean; internal_listener: Listener_InternalListenerConfig; stat_prefix: string; enable_reuse_port: boolean; enable_mptcp: boolean; ignore_global_conn_limit: boolean; filter_chain_matcher: Matcher; additional_addresses: readonly AdditionalAddress[]; max_connections_to_accept_per_socket_event: number; bypass_overload_manager: boolean; fcds_config: Listener_FcdsConfig; tcp_keepalive: TcpKeepalive; per_connection_buffer_high_watermark_timeout: Duration; stats_matcher: StatsMatcher }> {}
+export interface Listener_ConnectionBalanceConfig extends Fields<{ exact_balance: Listener_ConnectionBalanceConfig_ExactBalance; extend_balance: TypedExtensionConfig; cpu_locality_balance: Listener_ConnectionBalanceConfig_CpuLocalityBalance }> {}
+export interface Listener_ConnectionBalanceConfig_CpuLocalityBalance extends MapOf<never> {}
+export interface Listener_ConnectionBalanceConfig_ExactBalance extends MapOf<never> {}
 export type Listener_DrainType = 'DEFAULT' | 'MODIFY_ONLY';
-export type Listener_FcdsConfig = Fields<{ name: string; config_source: ConfigSource }>;
-export type Listener_InternalListenerConfig = MapOf<never>;
-export type ListenerFilter = Fields<{ name: string; typed_config: Any; filter_disabled: ListenerFilterChainMatchPredicate; config_discovery: ExtensionConfigSource }>;
-export type ListenerFilterChainMatchPredicate = Fields<{ or_match: ListenerFilterChainMatchPredicate_MatchSet; and_match: ListenerFilterChainMatchPredicate_MatchSet; not_match: ListenerFilterChainMatchPredicate; any_match: boolean; destination_port_range: Int32Range }>;
-export type ListenerFilterChainMatchPredicate_MatchSet = Fields<{ rules: readonly ListenerFilterChainMatchPredicate[] }>;
-export type QuicProtocolOptions = Fields<{ quic_protocol_options: CoreQuicProtocolOptions; idle_timeout: Duration; crypto_handshake_timeout: Duration; enabled: RuntimeFeatureFlag; packets_to_read_to_connection_count_ratio: number; crypto_stream_config: TypedExtensionConfig; proof_source_config: TypedExtensionConfig; connection_id_generator_config: TypedExtensionConfig; server_preferred_address_config: TypedExtensionConfig; send_disable_active_migration: boolean; connection_debug_visitor_config: TypedExtensionConfig; save_cmsg_config: readonly SocketCmsgHeaders[]; reject_new_connections: boolean; max_sessions_per_event_loop: number }>;
-export type UdpListenerConfig = Fields<{ downstream_socket_config: UdpSocketConfig; quic_options: QuicProtocolOptions; udp_packet_packet_writer_config: TypedExtensionConfig }>;
-export type HistogramBucketSettings = Fields<{ match: TypeMatcherStringMatcher; buckets: readonly number[]; bins: number }>;
-export type StatsConfig = Fields<{ stats_tags: readonly TagSpecifier[]; use_all_default_tags: boolean; stats_matcher: StatsMatcher; histogram_bucket_settings: readonly HistogramBucketSettings[]; allow_default_tag_overrides: boolean }>;
-export type StatsMatcher = Fields<{ reject_all: boolean; exclusion_list: ListStringMatcher; inclusion_list: ListStringMatcher }>;
-export type StatsSink = Fields<{ name: string; typed_config: Any }>;
-export type TagSpecifier = Fields<{ tag_name: string; regex: string; fixed_value: string }>;
-export type BufferFactoryConfig = Fields<{ minimum_account_to_track_power_of_two: number }>;
-export type LoadShedPoint = Fields<{ name: string; triggers: readonly Trigger[] }>;
-export type OverloadAction = Fields<{ name: string; triggers: readonly Trigger[]; typed_config: Any }>;
-export type OverloadManager = Fields<{ refresh_interval: Duration; resource_monitors: readonly ResourceMonitor[]; actions: readonly OverloadAction[]; buffer_factory_config: BufferFactoryConfig; loadshed_points: readonly LoadShedPoint[] }>;
-export type ResourceMonitor = Fields<{ name: string; typed_config: Any }>;
-export type ScaleTimersOverloadActionConfig = Fields<{ timer_scale_factors: readonly ScaleTimersOverloadActionConfig_ScaleTimer[] }>;
-export type ScaleTimersOverloadActionConfig_ScaleTimer = Fields<{ timer: ScaleTimersOverloadActionConfig_TimerType; min_timeout: Duration; min_scale: Percent }>;
+export interface Listener_FcdsConfig extends Fields<{ name: string; config_source: ConfigSource }> {}
+export interface Listener_InternalListenerConfig extends MapOf<never> {}
+export interface ListenerFilter extends Fields<{ name: string; typed_config: Any; filter_disabled: ListenerFilterChainMatchPredicate; config_discovery: ExtensionConfigSource }> {}
+export interface ListenerFilterChainMatchPredicate extends Fields<{ or_match: ListenerFilterChainMatchPredicate_MatchSet; and_match: ListenerFilterChainMatchPredicate_MatchSet; not_match: ListenerFilterChainMatchPredicate; any_match: boolean; destination_port_range: Int32Range }> {}
+export interface ListenerFilterChainMatchPredicate_MatchSet extends Fields<{ rules: readonly ListenerFilterChainMatchPredicate[] }> {}
+export interface QuicProtocolOptions extends Fields<{ quic_protocol_options: CoreQuicProtocolOptions; idle_timeout: Duration; crypto_handshake_timeout: Duration; enabled: RuntimeFeatureFlag; packets_to_read_to_connection_count_ratio: number; crypto_stream_config: TypedExtensionConfig; proof_source_config: TypedExtensionConfig; connection_id_generator_config: TypedExtensionConfig; server_preferred_address_config: TypedExtensionConfig; send_disable_active_migration: boolean; connection_debug_visitor_config: TypedExtensionConfig; save_cmsg_config: readonly SocketCmsgHeaders[]; reject_new_connections: boolean; max_sessions_per_event_loop: number }> {}
+export interface UdpListenerConfig extends Fields<{ downstream_socket_config: UdpSocketConfig; quic_options: QuicProtocolOptions; udp_packet_packet_writer_config: TypedExtensionConfig }> {}
+export interface HistogramBucketSettings extends Fields<{ match: TypeMatcherStringMatcher; buckets: readonly number[]; bins: number }> {}
+export interface StatsConfig extends Fields<{ stats_tags: readonly TagSpecifier[]; use_all_default_tags: boolean; stats_matcher: StatsMatcher; histogram_bucket_settings: readonly HistogramBucketSettings[]; allow_default_tag_overrides: boolean }> {}
+export interface StatsMatcher extends Fields<{ reject_all: boolean; exclusion_list: ListStringMatcher; inclusion_list: ListStringMatcher }> {}
+export interface StatsSink extends Fields<{ name: string; typed_config: Any }> {}
+export interface TagSpecifier extends Fields<{ tag_name: string; regex: string; fixed_value: string }> {}
+export interface BufferFactoryConfig extends Fields<{ minimum_account_to_track_power_of_two: number }> {}
+export interface LoadShedPoint extends Fields<{ name: string; triggers: readonly Trigger[] }> {}
+export interface OverloadAction extends Fields<{ name: string; triggers: readonly Trigger[]; typed_config: Any }> {}
+export interface OverloadManager extends Fields<{ refresh_interval: Duration; resource_monitors: readonly ResourceMonitor[]; actions: readonly OverloadAction[]; buffer_factory_config: BufferFactoryConfig; loadshed_points: readonly LoadShedPoint[] }> {}
+export interface ResourceMonitor extends Fields<{ name: string; typed_config: Any }> {}
+export interface ScaleTimersOverloadActionConfig extends Fields<{ timer_scale_factors: readonly ScaleTimersOverloadActionConfig_ScaleTimer[] }> {}
+export interface ScaleTimersOverloadActionConfig_ScaleTimer extends Fields<{ timer: ScaleTimersOverloadActionConfig_TimerType; min_timeout: Duration; min_scale: Percent }> {}
 export type ScaleTimersOverloadActionConfig_TimerType = 'UNSPECIFIED' | 'HTTP_DOWNSTREAM_CONNECTION_IDLE' | 'HTTP_DOWNSTREAM_STREAM_IDLE' | 'TRANSPORT_SOCKET_CONNECT' | 'HTTP_DOWNSTREAM_CONNECTION_MAX' | 'HTTP_DOWNSTREAM_STREAM_FLUSH';
-export type ScaledTrigger = Fields<{ scaling_threshold: number; saturation_threshold: number }>;
-export type ThresholdTrigger = Fields<{ value: number }>;
-export type Trigger = Fields<{ name: string; threshold: ThresholdTrigger; scaled: ScaledTrigger }>;
+export interface ScaledTrigger extends Fields<{ scaling_threshold: number; saturation_threshold: number }> {}
+export interface ThresholdTrigger extends Fields<{ value: number }> {}
+export interface Trigger extends Fields<{ name: string; threshold: ThresholdTrigger; scaled: ScaledTrigger }> {}
 export type MetadataSource = 'DYNAMIC' | 'ROUTE';
-export type Permission = Fields<{ and_rules: Permission_Set; or_rules: Permission_Set; any: boolean; header: HeaderMatcher; destination_ip: CidrRange; destination_port: number; not_rule: Permission; requested_server_name: TypeMatcherStringMatcher; url_path: PathMatcher; destination_port_range: Int32Range; matcher: TypedExtensionConfig; uri_template: TypedExtensionConfig; sourced_metadata: SourcedMetadata }>;
-export type Permission_Set = Fields<{ rules: readonly Permission[] }>;
-export type Policy = Fields<{ permissions: readonly Permission[]; principals: readonly Principal[]; cel_config: CelExpressionConfig }>;
-export type Principal = Fields<{ and_ids: Principal_Set; or_ids: Principal_Set; any: boolean; authenticated: Principal_Authenticated; header: HeaderMatcher; not_id: Principal; url_path: PathMatcher; direct_remote_ip: CidrRange; remote_ip: CidrRange; filter_state: FilterStateMatcher; sourced_metadata: SourcedMetadata; custom: TypedExtensionConfig }>;
-export type Principal_Authenticated = Fields<{ principal_name: TypeMatcherStringMatcher }>;
-export type Principal_Set = Fields<{ ids: readonly Principal[] }>;
-export type RBAC = Fields<{ action: RBAC_Action; policies: MapOf<Policy>; audit_logging_options: RBAC_AuditLoggingOptions }>;
+export interface Permission extends Fields<{ and_rules: Permission_Set; or_rules: Permission_Set; any: boolean; header: HeaderMatcher; destination_ip: CidrRange; destination_port: number; not_rule: Permission; requested_server_name: TypeMatcherStringMatcher; url_path: PathMatcher; destination_port_range: Int32Range; matcher: TypedExtensionConfig; uri_template: TypedExtensionConfig; sourced_metadata: SourcedMetadata }> {}
+export interface Permission_Set extends Fields<{ rules: readonly Permission[] }> {}
+export interface Policy extends Fields<{ permissions: readonly Permission[]; principals: readonly Principal[]; cel_config: CelExpressionConfig }> {}
+export interface Principal extends Fields<{ and_ids: Principal_Set; or_ids: Principal_Set; any: boolean; authenticated: Principal_Authenticated; header: HeaderMatcher; not_id: Principal; url_path: PathMatcher; direct_remote_ip: CidrRange; remote_ip: CidrRange; filter_state: FilterStateMatcher; sourced_metadata: SourcedMetadata; custom: TypedExtensionConfig }> {}
+export interface Principal_Authenticated extends Fields<{ principal_name: TypeMatcherStringMatcher }> {}
+export interface Principal_Set extends Fields<{ ids: readonly Principal[] }> {}
+export interface RBAC extends Fields<{ action: RBAC_Action; policies: MapOf<Policy>; audit_logging_options: RBAC_AuditLoggingOptions }> {}
 export type RBAC_Action = 'ALLOW' | 'DENY' | 'LOG';
-export type RBAC_AuditLoggingOptions = Fields<{ audit_condition: RBAC_AuditLoggingOptions_AuditCondition; logger_configs: readonly RBAC_AuditLoggingOptions_AuditLoggerConfig[] }>;
+export interface RBAC_AuditLoggingOptions extends Fields<{ audit_condition: RBAC_AuditLoggingOptions_AuditCondition; logger_configs: readonly RBAC_AuditLoggingOptions_AuditLoggerConfig[] }> {}
 export type RBAC_AuditLoggingOptions_AuditCondition = 'NONE' | 'ON_DENY' | 'ON_ALLOW' | 'ON_DENY_AND_ALLOW';
-export type RBAC_AuditLoggingOptions_AuditLoggerConfig = Fields<{ audit_logger: TypedExtensionConfig; is_optional: boolean }>;
-export type SourcedMetadata = Fields<{ metadata_matcher: MetadataMatcher; metadata_source: MetadataSource }>;
-export type ClusterSpecifierPlugin = Fields<{ extension: TypedExtensionConfig; is_optional: boolean }>;
-export type CookieMatcher = Fields<{ name: string; string_match: TypeMatcherStringMatcher; invert_match: boolean }>;
-export type Decorator = Fields<{ operation: string; propagate: boolean }>;
-export type DirectResponseAction = Fields<{ status: number; body: DataSource; body_format: SubstitutionFormatString }>;
-export type FilterAction = Fields<{ action: Any }>;
-export type HeaderMatcher = Fields<{ name: string; range_match: Int64Range; present_match: boolean; invert_match: boolean; string_match: TypeMatcherStringMatcher; treat_missing_header_as_empty: boolean }>;
-export type HedgePolicy = Fields<{ initial_requests: number; additional_request_chance: FractionalPercent; hedge_on_per_try_timeout: boolean }>;
-export type InternalRedirectPolicy = Fields<{ max_internal_redirects: number; redirect_response_codes: readonly number[]; predicates: readonly TypedExtensionConfig[]; allow_cross_scheme_redirect: boolean; response_headers_to_copy: readonly string[] }>;
-export type NonForwardingAction = MapOf<never>;
-export type QueryParameterMatcher = Fields<{ name: string; string_match: TypeMatcherStringMatcher; present_match: boolean }>;
-export type RateLimit = Fields<{ stage: number; disable_key: string; actions: readonly RateLimit_Action[]; limit: RateLimit_Override; hits_addend: RateLimit_HitsAddend; apply_on_stream_done: boolean; x_ratelimit_option: RateLimit_XRateLimitOption }>;
-export type RateLimit_Action = Fields<{ source_cluster: RateLimit_Action_SourceCluster; destination_cluster: RateLimit_Action_DestinationCluster; request_headers: RateLimit_Action_RequestHeaders; remote_address: RateLimit_Action_RemoteAddress; generic_key: RateLimit_Action_GenericKey; header_value_match: RateLimit_Action_HeaderValueMatch; metadata: RateLimit_Action_MetaData; extension: TypedExtensionConfig; masked_remote_address: RateLimit_Action_MaskedRemoteAddress; query_parameter_value_match: RateLimit_Action_QueryParameterValueMatch; query_parameters: RateLimit_Action_QueryParameters; remote_address_match: RateLimit_Action_RemoteAddressMatch }>;
-export type RateLimit_Action_DestinationCluster = MapOf<never>;
-export type RateLimit_Action_GenericKey = Fields<{ descriptor_value: string; descriptor_key: string; default_value: string }>;
-export type RateLimit_Action_HeaderValueMatch = Fields<{ descriptor_value: string; expect_match: boolean; headers: readonly HeaderMatcher[]; descriptor_key: string; default_value: string }>;
-export type RateLimit_Action_MaskedRemoteAddress = Fields<{ v4_prefix_mask_len: number; v6_prefix_mask_len: number }>;
-export type RateLimit_Action_MetaData = Fields<{ descriptor_key: string; metadata_key: MetadataKey; default_value: string; source: RateLimit_Action_MetaData_Source; skip_if_absent: boolean }>;
+export interface RBAC_AuditLoggingOptions_AuditLoggerConfig extends Fields<{ audit_logger: TypedExtensionConfig; is_optional: boolean }> {}
+export interface SourcedMetadata extends Fields<{ metadata_matcher: MetadataMatcher; metadata_source: MetadataSource }> {}
+export interface ClusterSpecifierPlugin extends Fields<{ extension: TypedExtensionConfig; is_optional: boolean }> {}
+export interface CookieMatcher extends Fields<{ name: string; string_match: TypeMatcherStringMatcher; invert_match: boolean }> {}
+export interface Decorator extends Fields<{ operation: string; propagate: boolean }> {}
+export interface DirectResponseAction extends Fields<{ status: number; body: DataSource; body_format: SubstitutionFormatString }> {}
+export interface FilterAction extends Fields<{ action: Any }> {}
+export interface HeaderMatcher extends Fields<{ name: string; range_match: Int64Range; present_match: boolean; invert_match: boolean; string_match: TypeMatcherStringMatcher; treat_missing_header_as_empty: boolean }> {}
+export interface HedgePolicy extends Fields<{ initial_requests: number; additional_request_chance: FractionalPercent; hedge_on_per_try_timeout: boolean }> {}
+export interface InternalRedirectPolicy extends Fields<{ max_internal_redirects: number; redirect_response_codes: readonly number[]; predicates: readonly TypedExtensionConfig[]; allow_cross_scheme_redirect: boolean; response_headers_to_copy: readonly string[] }> {}
+export interface NonForwardingAction extends MapOf<never> {}
+export interface QueryParameterMatcher extends Fields<{ name: string; string_match: TypeMatcherStringMatcher; present_match: boolean }> {}
+export interface RateLimit extends Fields<{ stage: number; disable_key: string; actions: readonly RateLimit_Action[]; limit: RateLimit_Override; hits_addend: RateLimit_HitsAddend; apply_on_stream_done: boolean; x_ratelimit_option: RateLimit_XRateLimitOption }> {}
+export interface RateLimit_Action extends Fields<{ source_cluster: RateLimit_Action_SourceCluster; destination_cluster: RateLimit_Action_DestinationCluster; request_headers: RateLimit_Action_RequestHeaders; remote_address: RateLimit_Action_RemoteAddress; generic_key: RateLimit_Action_GenericKey; header_value_match: RateLimit_Action_HeaderValueMatch; metadata: RateLimit_Action_MetaData; extension: TypedExtensionConfig; masked_remote_address: RateLimit_Action_MaskedRemoteAddress; query_parameter_value_match: RateLimit_Action_QueryParameterValueMatch; query_parameters: RateLimit_Action_QueryParameters; remote_address_match: RateLimit_Action_RemoteAddressMatch }> {}
+export interface RateLimit_Action_DestinationCluster extends MapOf<never> {}
+export interface RateLimit_Action_GenericKey extends Fields<{ descriptor_value: string; descriptor_key: string; default_value: string }> {}
+export interface RateLimit_Action_HeaderValueMatch extends Fields<{ descriptor_value: string; expect_match: boolean; headers: readonly HeaderMatcher[]; descriptor_key: string; default_value: string }> {}
+export interface RateLimit_Action_MaskedRemoteAddress extends Fields<{ v4_prefix_mask_len: number; v6_prefix_mask_len: number }> {}
+export interface RateLimit_Action_MetaData extends Fields<{ descriptor_key: string; metadata_key: MetadataKey; default_value: string; source: RateLimit_Action_MetaData_Source; skip_if_absent: boolean }> {}
 export type RateLimit_Action_MetaData_Source = 'DYNAMIC' | 'ROUTE_ENTRY' | 'CLUSTER_ENTRY' | 'CLUSTER_LOCALITY_ENTRY';
-export type RateLimit_Action_QueryParameterValueMatch = Fields<{ descriptor_value: string; expect_match: boolean; query_parameters: readonly QueryParameterMatcher[]; descriptor_key: string; default_value: string }>;
-export type RateLimit_Action_QueryParameters = Fields<{ query_parameter_name: string; descriptor_key: string; skip_if_absent: boolean }>;
-export type RateLimit_Action_RemoteAddress = MapOf<never>;
-export type RateLimit_Action_RemoteAddressMatch = Fields<{ descriptor_value: string; descriptor_key: string; default_value: string; address_matcher: AddressMatcher }>;
-export type RateLimit_Action_RequestHeaders = Fields<{ header_name: string; descriptor_key: string; skip_if_absent: boolean }>;
-export type RateLimit_Action_SourceCluster = MapOf<never>;
-export type RateLimit_HitsAddend = Fields<{ number: number; format: string; is_negative_hits: boolean }>;
-export type RateLimit_Override = Fields<{ dynamic_metadata: RateLimit_Override_DynamicMetadata; rate_limit: RateLimit_Override_RateLimitOverride }>;
-export type RateLimit_Override_DynamicMetadata = Fields<{ metadata_key: MetadataKey }>;
-export type RateLimit_Override_RateLimitOverride = Fields<{ requests_per_unit: number; unit: RateLimitUnit }>;
+export interface RateLimit_Action_QueryParameterValueMatch extends Fields<{ descriptor_value: string; expect_match: boolean; query_parameters: readonly QueryParameterMatcher[]; descriptor_key: string; default_value: string }> {}
+export interface RateLimit_Action_QueryParameters extends Fields<{ query_parameter_name: string; descriptor_key: string; skip_if_absent: boolean }> {}
+export interface RateLimit_Action_RemoteAddress extends MapOf<never> {}
+export interface RateLimit_Action_RemoteAddressMatch extends Fields<{ descriptor_value: string; descriptor_key: string; default_value: string; address_matcher: AddressMatcher }> {}
+export interface RateLimit_Action_RequestHeaders extends Fields<{ header_name: string; descriptor_key: string; skip_if_absent: boolean }> {}
+export interface RateLimit_Action_SourceCluster extends MapOf<never> {}
+export interface RateLimit_HitsAddend extends Fields<{ number: number; format: string; is_negative_hits: boolean }> {}
+export interface RateLimit_Override extends Fields<{ dynamic_metadata: RateLimit_Override_DynamicMetadata; rate_limit: RateLimit_Override_RateLimitOverride }> {}
+export interface RateLimit_Override_DynamicMetadata extends Fields<{ metadata_key: MetadataKey }> {}
+export interface RateLimit_Override_RateLimitOverride extends Fields<{ requests_per_unit: number; unit: RateLimitUnit }> {}
 export type RateLimit_XRateLimitOption = 'UNSPECIFIED' | 'OFF' | 'DRAFT_VERSION_03';
-export type RedirectAction = Fields<{ host_redirect: string; path_redirect: string; response_code: RedirectAction_RedirectResponseCode; https_redirect: boolean; prefix_rewrite: string; strip_query: boolean; scheme_redirect: string; port_redirect: number; regex_rewrite: RegexMatchAndSubstitute; path_rewrite: string }>;
+export interface RedirectAction extends Fields<{ host_redirect: string; path_redirect: string; response_code: RedirectAction_RedirectResponseCode; https_redirect: boolean; prefix_rewrite: string; strip_query: boolean; scheme_redirect: string; port_redirect: number; regex_rewrite: RegexMatchAndSubstitute; path_rewrite: string }> {}
 export type RedirectAction_RedirectResponseCode = 'MOVED_PERMANENTLY' | 'FOUND' | 'SEE_OTHER' | 'TEMPORARY_REDIRECT' | 'PERMANENT_REDIRECT';
-export type RetryPolicy = Fields<{ retry_on: string; num_retries: number; per_try_timeout: Duration; retry_priority: RetryPolicy_RetryPriority; retry_host_predicate: readonly RetryPolicy_RetryHostPredicate[]; host_selection_retry_max_attempts: number; retriable_status_codes: readonly number[]; retry_back_off: RetryPolicy_RetryBackOff; retriable_headers: readonly HeaderMatcher[]; retriable_request_headers: readonly HeaderMatcher[]; rate_limited_retry_back_off: RetryPolicy_RateLimitedRetryBackOff; retry_options_predicates: readonly TypedExtensionConfig[]; per_try_idle_timeout: Duration; refresh_cluster_on_retry: boolean }>;
-export type RetryPolicy_RateLimitedRetryBackOff = Fields<{ reset_headers: readonly RetryPolicy_ResetHeader[]; max_interval: Duration }>;
-export type RetryPolicy_ResetHeader = Fields<{ name: string; format: RetryPolicy_ResetHeaderFormat }>;
+export interface RetryPolicy extends Fields<{ retry_on: string; num_retries: number; per_try_timeout: Duration; retry_priority: RetryPolicy_RetryPriority; retry_host_predicate: readonly RetryPolicy_RetryHostPredicate[]; host_selection_retry_max_attempts: number; retriable_status_codes: readonly number[]; retry_back_off: RetryPolicy_RetryBackOff; retriable_headers: readonly HeaderMatcher[]; retriable_request_headers: readonly HeaderMatcher[]; rate_limited_retry_back_off: RetryPolicy_RateLimitedRetryBackOff; retry_options_predicates: readonly TypedExtensionConfig[]; per_try_idle_timeout: Duration; refresh_cluster_on_retry: boolean }> {}
+export interface RetryPolicy_RateLimitedRetryBackOff extends Fields<{ reset_headers: readonly RetryPolicy_ResetHeader[]; max_interval: Duration }> {}
+export interface RetryPolicy_ResetHeader extends Fields<{ name: string; format: RetryPolicy_ResetHeaderFormat }> {}
 export type RetryPolicy_ResetHeaderFormat = 'SECONDS' | 'UNIX_TIMESTAMP';
-export type RetryPolicy_RetryBackOff = Fields<{ base_interval: Duration; max_interval: Duration }>;
-export type RetryPolicy_RetryHostPredicate = Fields<{ name: string; typed_config: Any }>;
-export type RetryPolicy_RetryPriority = Fields<{ name: string; typed_config: Any }>;
-export type Route = Fields<{ match: RouteMatch; route: RouteAction; redirect: RedirectAction; metadata: Metadata; decorator: Decorator; direct_response: DirectResponseAction; request_headers_to_add: readonly HeaderValueOption[]; response_headers_to_add: readonly HeaderValueOption[]; response_headers_to_remove: readonly string[]; request_headers_to_remove: readonly string[]; typed_per_filter_config: MapOf<Any>; name: string; tracing: Tracing; filter_action: FilterAction; non_forwarding_action: NonForwardingAction; stat_prefix: string; request_body_buffer_limit: number; route_specifiers: readonly TypedExtensionConfig[] }>;
-export type RouteAction = Fields<{ cluster: string; cluster_header: string; weighted_clusters: WeightedCluster; metadata_match: Metadata; prefix_rewrite: string; host_rewrite_literal: string; auto_host_rewrite: boolean; timeout: Duration; retry_policy: RetryPolicy; priority: RoutingPriority; rate_limits: readonly RateLimit[]; hash_policy: readonly RouteAction_HashPolicy[]; cluster_not_found_response_code: RouteAction_ClusterNotFoundResponseCode; idle_timeout: Duration; upgrade_configs: readonly RouteAction_UpgradeConfig[]; hedge_policy: HedgePolicy; host_rewrite_header: string; request_mirror_policies: readonly RouteAction_RequestMirrorPolicy[]; regex_rewrite: RegexMatchAndSubstitute; retry_policy_typed_config: Any; internal_redirect_policy: InternalRedirectPolicy; host_rewrite_path_regex: RegexMatchAndSubstitute; max_stream_duration: RouteAction_MaxStreamDuration; cluster_specifier_plugin: string; append_x_forwarded_host: boolean; inline_cluster_specifier_plugin: ClusterSpecifierPlugin; early_data_policy: TypedExtensionConfig; path_rewrite_policy: TypedExtensionConfig; flush_timeout: Duration; host_rewrite: string; path_rewrite: string }>;
+export interface RetryPolicy_RetryBackOff extends Fields<{ base_interval: Duration; max_interval: Duration }> {}
+export interface RetryPolicy_RetryHostPredicate extends Fields<{ name: string; typed_config: Any }> {}
+export interface RetryPolicy_RetryPriority extends Fields<{ name: string; typed_config: Any }> {}
+export interface Route extends Fields<{ match: RouteMatch; route: RouteAction; redirect: RedirectAction; metadata: Metadata; decorator: Decorator; direct_response: DirectResponseAction; request_headers_to_add: readonly HeaderValueOption[]; response_headers_to_add: readonly HeaderValueOption[]; response_headers_to_remove: readonly string[]; request_headers_to_remove: readonly string[]; typed_per_filter_config: MapOf<Any>; name: string; tracing: Tracing; filter_action: FilterAction; non_forwarding_action: NonForwardingAction; stat_prefix: string; request_body_buffer_limit: number; route_specifiers: readonly TypedExtensionConfig[] }> {}
+export interface RouteAction extends Fields<{ cluster: string; cluster_header: string; weighted_clusters: WeightedCluster; metadata_match: Metadata; prefix_rewrite: string; host_rewrite_literal: string; auto_host_rewrite: boolean; timeout: Duration; retry_policy: RetryPolicy; priority: RoutingPriority; rate_limits: readonly RateLimit[]; hash_policy: readonly RouteAction_HashPolicy[]; cluster_not_found_response_code: RouteAction_ClusterNotFoundResponseCode; idle_timeout: Duration; upgrade_configs: readonly RouteAction_UpgradeConfig[]; hedge_policy: HedgePolicy; host_rewrite_header: string; request_mirror_policies: readonly RouteAction_RequestMirrorPolicy[]; regex_rewrite: RegexMatchAndSubstitute; retry_policy_typed_config: Any; internal_redirect_policy: InternalRedirectPolicy; host_rewrite_path_regex: RegexMatchAndSubstitute; max_stream_duration: RouteAction_MaxStreamDuration; cluster_specifier_plugin: string; append_x_forwarded_host: boolean; inline_cluster_specifier_plugin: ClusterSpecifierPlugin; early_data_policy: TypedExtensionConfig; path_rewrite_policy: TypedExtensionConfig; flush_timeout: Duration; host_rewrite: string; path_rewrite: string }> {}
 export type RouteAction_ClusterNotFoundResponseCode = 'SERVICE_UNAVAILABLE' | 'NOT_FOUND' | 'INTERNAL_SERVER_ERROR';
-export type RouteAction_HashPolicy = Fields<{ header: RouteAction_HashPolicy_Header; cookie: RouteAction_HashPolicy_Cookie; connection_properties: RouteAction_HashPolicy_ConnectionProperties; terminal: boolean; query_parameter: RouteAction_HashPolicy_QueryParameter; filter_state: RouteAction_HashPolicy_FilterState }>;
-export type RouteAction_HashPolicy_ConnectionProperties = Fields<{ source_ip: boolean }>;
-export type RouteAction_HashPolicy_Cookie = Fields<{ name: string; ttl: Duration; path: string; attributes: readonly RouteAction_HashPolicy_CookieAttribute[] }>;
-export type RouteAction_HashPolicy_CookieAttribute = Fields<{ name: string; value: string }>;
-export type RouteAction_HashPolicy_FilterState = Fields<{ key: string }>;
-export type RouteAction_HashPolicy_Header = Fields<{ header_name: string; regex_rewrite: RegexMatchAndSubstitute }>;
-export type RouteAction_HashPolicy_QueryParameter = Fields<{ name: string }>;
-export type RouteAction_MaxStreamDuration = Fields<{ max_stream_duration: Duration; grpc_timeout_header_max: Duration; grpc_timeout_header_offset: Duration }>;
-export type RouteAction_RequestMirrorPolicy = Fields<{ cluster: string; runtime_fraction: RuntimeFractionalPercent; trace_sampled: boolean; cluster_header: string; disable_shadow_host_suffix_append: boolean; request_headers_mutations: readonly CommonMutationRulesHeaderMutation[]; host_rewrite_literal: string }>;
-export type RouteAction_UpgradeConfig = Fields<{ upgrade_type: string; enabled: boolean; connect_config: RouteAction_UpgradeConfig_ConnectConfig }>;
-export type RouteAction_UpgradeConfig_ConnectConfig = Fields<{ proxy_protocol_config: ProxyProtocolConfig; allow_post: boolean }>;
-export type RouteConfiguration = Fields<{ name: string; virtual_hosts: readonly VirtualHost[]; internal_only_headers: readonly string[]; response_headers_to_add: readonly HeaderValueOption[]; response_headers_to_remove: readonly string[]; request_headers_to_add: readonly HeaderValueOption[]; validate_clusters: boolean; request_headers_to_remove: readonly string[]; vhds: Vhds; most_specific_header_mutations_wins: boolean; max_direct_response_body_size_bytes: number; cluster_specifier_plugins: readonly ClusterSpecifierPlugin[]; request_mirror_policies: readonly RouteAction_RequestMirrorPolicy[]; ignore_port_in_host_matching: boolean; ignore_path_parameters_in_path_matching: boolean; typed_per_filter_config: MapOf<Any>; metadata: Metadata; vhost_header: string; route_specifiers: readonly TypedExtensionConfig[] }>;
-export type RouteMatch = Fields<{ prefix: string; path: string; case_sensitive: boolean; headers: readonly HeaderMatcher[]; query_parameters: readonly QueryParameterMatcher[]; grpc: RouteMatch_GrpcRouteMatchOptions; runtime_fraction: RuntimeFractionalPercent; safe_regex: TypeMatcherRegexMatcher; tls_context: RouteMatch_TlsContextMatchOptions; connect_matcher: RouteMatch_ConnectMatcher; dynamic_metadata: readonly MetadataMatcher[]; path_separated_prefix: string; path_match_policy: TypedExtensionConfig; filter_state: readonly FilterStateMatcher[]; cookies: readonly CookieMatcher[] }>;
-export type RouteMatch_ConnectMatcher = MapOf<never>;
-export type RouteMatch_GrpcRouteMatchOptions = MapOf<never>;
-export type RouteMatch_TlsContextMatchOptions = Fields<{ presented: boolean; validated: boolean }>;
-export type ScopedRouteConfiguration = Fields<{ name: string; route_configuration_name: string; key: ScopedRouteConfiguration_Key; on_demand: boolean; route_configuration: RouteConfiguration }>;
-export type ScopedRouteConfiguration_Key = Fields<{ fragments: readonly ScopedRouteConfiguration_Key_Fragment[] }>;
-export type ScopedRouteConfiguration_Key_Fragment = Fields<{ string_key: string }>;
-export type Tracing = Fields<{ client_sampling: FractionalPercent; random_sampling: FractionalPercent; overall_sampling: FractionalPercent; custom_tags: readonly CustomTag[]; operation: string; upstream_operation: string }>;
-export type Vhds = Fields<{ config_source: ConfigSource }>;
-export type VirtualCluster = Fields<{ name: string; headers: readonly HeaderMatcher[] }>;
-export type VirtualHost = Fields<{ name: string; domains: readonly string[]; routes: readonly Route[]; require_tls: VirtualHost_TlsRequirementType; virtual_clusters: readonly VirtualCluster[]; rate_limits: readonly RateLimit[]; request_headers_to_add: readonly HeaderValueOption[]; response_headers_to_add: readonly HeaderValueOption[]; response_headers_to_remove: readonly string[]; request_headers_to_remove: readonly string[]; include_request_attempt_count: boolean; typed_per_filter_config: MapOf<Any>; retry_policy: RetryPolicy; hedge_policy: HedgePolicy; include_attempt_count_in_response: boolean; retry_policy_typed_config: Any; matcher: Matcher; request_mirror_policies: readonly RouteAction_RequestMirrorPolicy[]; include_is_timeout_retry_header: boolean; metadata: Metadata; request_body_buffer_limit: number; route_specifiers: readonly TypedExtensionConfig[] }>;
+export interface RouteAction_HashPolicy extends Fields<{ header: RouteAction_HashPolicy_Header; cookie: RouteAction_HashPolicy_Cookie; connection_properties: RouteAction_HashPolicy_ConnectionProperties; terminal: boolean; query_parameter: RouteAction_HashPolicy_QueryParameter; filter_state: RouteAction_HashPolicy_FilterState }> {}
+export interface RouteAction_HashPolicy_ConnectionProperties extends Fields<{ source_ip: boolean }> {}
+export interface RouteAction_HashPolicy_Cookie extends Fields<{ name: string; ttl: Duration; path: string; attributes: readonly RouteAction_HashPolicy_CookieAttribute[] }> {}
+export interface RouteAction_HashPolicy_CookieAttribute extends Fields<{ name: string; value: string }> {}
+export interface RouteAction_HashPolicy_FilterState extends Fields<{ key: string }> {}
+export interface RouteAction_HashPolicy_Header extends Fields<{ header_name: string; regex_rewrite: RegexMatchAndSubstitute }> {}
+export interface RouteAction_HashPolicy_QueryParameter extends Fields<{ name: string }> {}
+export interface RouteAction_MaxStreamDuration extends Fields<{ max_stream_duration: Duration; grpc_timeout_header_max: Duration; grpc_timeout_header_offset: Duration }> {}
+export interface RouteAction_RequestMirrorPolicy extends Fields<{ cluster: string; runtime_fraction: RuntimeFractionalPercent; trace_sampled: boolean; cluster_header: string; disable_shadow_host_suffix_append: boolean; request_headers_mutations: readonly CommonMutationRulesHeaderMutation[]; host_rewrite_literal: string }> {}
+export interface RouteAction_UpgradeConfig extends Fields<{ upgrade_type: string; enabled: boolean; connect_config: RouteAction_UpgradeConfig_ConnectConfig }> {}
+export interface RouteAction_UpgradeConfig_ConnectConfig extends Fields<{ proxy_protocol_config: ProxyProtocolConfig; allow_post: boolean }> {}
+export interface RouteConfiguration extends Fields<{ name: string; virtual_hosts: readonly VirtualHost[]; internal_only_headers: readonly string[]; response_headers_to_add: readonly HeaderValueOption[]; response_headers_to_remove: readonly string[]; request_headers_to_add: readonly HeaderValueOption[]; validate_clusters: boolean; request_headers_to_remove: readonly string[]; vhds: Vhds; most_specific_header_mutations_wins: boolean; max_direct_response_body_size_bytes: number; cluster_specifier_plugins: readonly ClusterSpecifierPlugin[]; request_mirror_policies: readonly RouteAction_RequestMirrorPolicy[]; ignore_port_in_host_matching: boolean; ignore_path_parameters_in_path_matching: boolean; typed_per_filter_config: MapOf<Any>; metadata: Metadata; vhost_header: string; route_specifiers: readonly TypedExtensionConfig[] }> {}
+export interface RouteMatch extends Fields<{ prefix: string; path: string; case_sensitive: boolean; headers: readonly HeaderMatcher[]; query_parameters: readonly QueryParameterMatcher[]; grpc: RouteMatch_GrpcRouteMatchOptions; runtime_fraction: RuntimeFractionalPercent; safe_regex: TypeMatcherRegexMatcher; tls_context: RouteMatch_TlsContextMatchOptions; connect_matcher: RouteMatch_ConnectMatcher; dynamic_metadata: readonly MetadataMatcher[]; path_separated_prefix: string; path_match_policy: TypedExtensionConfig; filter_state: readonly FilterStateMatcher[]; cookies: readonly CookieMatcher[] }> {}
+export interface RouteMatch_ConnectMatcher extends MapOf<never> {}
+export interface RouteMatch_GrpcRouteMatchOptions extends MapOf<never> {}
+export interface RouteMatch_TlsContextMatchOptions extends Fields<{ presented: boolean; validated: boolean }> {}
+export interface ScopedRouteConfiguration extends Fields<{ name: string; route_configuration_name: string; key: ScopedRouteConfiguration_Key; on_demand: boolean; route_configuration: RouteConfiguration }> {}
+export interface ScopedRouteConfiguration_Key extends Fields<{ fragments: readonly ScopedRouteConfiguration_Key_Fragment[] }> {}
+export interface ScopedRouteConfiguration_Key_Fragment extends Fields<{ string_key: string }> {}
+export interface Tracing extends Fields<{ client_sampling: FractionalPercent; random_sampling: FractionalPercent; overall_sampling: FractionalPercent; custom_tags: readonly CustomTag[]; operation: string; upstream_operation: string }> {}
+export interface Vhds extends Fields<{ config_source: ConfigSource }> {}
+export interface VirtualCluster extends Fields<{ name: string; headers: readonly HeaderMatcher[] }> {}
+export interface VirtualHost extends Fields<{ name: string; domains: readonly string[]; routes: readonly Route[]; require_tls: VirtualHost_TlsRequirementType; virtual_clusters: readonly VirtualCluster[]; rate_limits: readonly RateLimit[]; request_headers_to_add: readonly HeaderValueOption[]; response_headers_to_add: readonly HeaderValueOption[]; response_headers_to_remove: readonly string[]; request_headers_to_remove: readonly string[]; include_request_attempt_count: boolean; typed_per_filter_config: MapOf<Any>; retry_policy: RetryPolicy; hedge_policy: HedgePolicy; include_attempt_count_in_response: boolean; retry_policy_typed_config: Any; matcher: Matcher; request_mirror_policies: readonly RouteAction_RequestMirrorPolicy[]; include_is_timeout_retry_header: boolean; metadata: Metadata; request_body_buffer_limit: number; route_specifiers: readonly TypedExtensionConfig[] }> {}
 export type VirtualHost_TlsRequirementType = 'NONE' | 'EXTERNAL_ONLY' | 'ALL';
-export type WeightedCluster = Fields<{ clusters: readonly WeightedCluster_ClusterWeight[]; runtime_key_prefix: string; header_name: string; use_hash_policy: boolean }>;
-export type WeightedCluster_ClusterWeight = Fields<{ name: string; weight: number; metadata_match: Metadata; request_headers_to_add: readonly HeaderValueOption[]; response_headers_to_add: readonly HeaderValueOption[]; response_headers_to_remove: readonly string[]; request_headers_to_remove: readonly string[]; typed_per_filter_config: MapOf<Any>; host_rewrite_literal: string; cluster_header: string }>;
-export type Tracing_Http = Fields<{ name: string; typed_config: Any }>;
+export interface WeightedCluster extends Fields<{ clusters: readonly WeightedCluster_ClusterWeight[]; runtime_key_prefix: string; header_name: string; use_hash_policy: boolean }> {}
+export interface WeightedCluster_ClusterWeight extends Fields<{ name: string; weight: number; metadata_match: Metadata; request_headers_to_add: readonly HeaderValueOption[]; response_headers_to_add: readonly HeaderValueOption[]; response_headers_to_remove: readonly string[]; request_headers_to_remove: readonly string[]; typed_per_filter_config: MapOf<Any>; host_rewrite_literal: string; cluster_header: string }> {}
+export interface Tracing_Http extends Fields<{ name: string; typed_config: Any }> {}
 export type AccessLogType = 'NotSet' | 'TcpUpstreamConnected' | 'TcpPeriodic' | 'TcpConnectionStart' | 'TcpConnectionEnd' | 'DownstreamStart' | 'DownstreamPeriodic' | 'DownstreamEnd' | 'UpstreamPoolReady' | 'UpstreamPeriodic' | 'UpstreamEnd' | 'DownstreamTunnelSuccessfullyEstablished' | 'UdpTunnelUpstreamConnected' | 'UdpPeriodic' | 'UdpSessionEnd';
-export type ExpressionFilter = Fields<{ expression: string; cel_config: CelExpressionConfig }>;
-export type CommonGrpcAccessLogConfig = Fields<{ log_name: string; grpc_service: GrpcService; buffer_flush_interval: Duration; buffer_size_bytes: number; filter_state_objects_to_log: readonly string[]; transport_api_version: ApiVersion; grpc_stream_retry_policy: CoreRetryPolicy; custom_tags: readonly CustomTag[] }>;
-export type TcpGrpcAccessLogConfig = Fields<{ common_config: CommonGrpcAccessLogConfig }>;
-export type AccessLoggersStatsConfig = Fields<{ histograms: readonly Config_Histogram[]; counters: readonly Config_Counter[]; gauges: readonly Config_Gauge[]; stats_scope: Scope }>;
-export type Config_Counter = Fields<{ stat: Config_Stat; value_format: string; value_fixed: number }>;
-export type Config_Gauge = Fields<{ stat: Config_Stat; value_format: string; value_fixed: number; add_subtract: Config_Gauge_PairedAddSubtract; set: Config_Gauge_Set }>;
-export type Config_Gauge_PairedAddSubtract = Fields<{ add_log_type: AccessLogType; sub_log_type: AccessLogType }>;
-export type Config_Gauge_Set = Fields<{ log_type: AccessLogType }>;
-export type Config_Histogram = Fields<{ stat: Config_Stat; unit: Config_Histogram_Unit; value_format: string }>;
+export interface ExpressionFilter extends Fields<{ expression: string; cel_config: CelExpressionConfig }> {}
+export interface CommonGrpcAccessLogConfig extends Fields<{ log_name: string; grpc_service: GrpcService; buffer_flush_interval: Duration; buffer_size_bytes: number; filter_state_objects_to_log: readonly string[]; transport_api_version: ApiVersion; grpc_stream_retry_policy: CoreRetryPolicy; custom_tags: readonly CustomTag[] }> {}
+export interface TcpGrpcAccessLogConfig extends Fields<{ common_config: CommonGrpcAccessLogConfig }> {}
+export interface AccessLoggersStatsConfig extends Fields<{ histograms: readonly Config_Histogram[]; counters: readonly Config_Counter[]; gauges: readonly Config_Gauge[]; stats_scope: Scope }> {}
+export interface Config_Counter extends Fields<{ stat: Config_Stat; value_format: string; value_fixed: number }> {}
+export interface Config_Gauge extends Fields<{ stat: Config_Stat; value_format: string; value_fixed: number; add_subtract: Config_Gauge_PairedAddSubtract; set: Config_Gauge_Set }> {}
+export interface Config_Gauge_PairedAddSubtract extends Fields<{ add_log_type: AccessLogType; sub_log_type: AccessLogType }> {}
+export interface Config_Gauge_Set extends Fields<{ log_type: AccessLogType }> {}
+export interface Config_Histogram extends Fields<{ stat: Config_Stat; unit: Config_Histogram_Unit; value_format: string }> {}
 export type Config_Histogram_Unit = 'Unspecified' | 'Bytes' | 'Microseconds' | 'Milliseconds' | 'Percent';
-export type Config_Stat = Fields<{ name: string; tags: readonly Config_Tag[] }>;
-export type Config_Tag = Fields<{ name: string; value_format: string; rules: Matcher }>;
-export type InternalListener = Fields<{ buffer_size_kb: number }>;
+export interface Config_Stat extends Fields<{ name: string; tags: readonly Config_Tag[] }> {}
+export interface Config_Tag extends Fields<{ name: string; value_format: string; rules: Matcher }> {}
+export interface InternalListener extends Fields<{ buffer_size_kb: number }> {}
 export type DnsLookupFamily = 'UNSPECIFIED' | 'AUTO' | 'V4_ONLY' | 'V6_ONLY' | 'V4_PREFERRED' | 'ALL';
-export type DnsCluster = Fields<{ dns_refresh_rate: Duration; dns_failure_refresh_rate: DnsCluster_RefreshRate; respect_dns_ttl: boolean; dns_jitter: Duration; typed_dns_resolver_config: TypedExtensionConfig; dns_lookup_family: DnsLookupFamily; all_addresses_in_single_endpoint: boolean; dns_min_refresh_rate: Duration }>;
-export type DnsCluster_RefreshRate = Fields<{ base_interval: Duration; max_interval: Duration }>;
-export type FilterStateValue = Fields<{ object_key: string; format_string: SubstitutionFormatString; shared_with_upstream: FilterStateValue_SharedWithUpstream; skip_if_empty: boolean; factory_key: string }>;
+export interface DnsCluster extends Fields<{ dns_refresh_rate: Duration; dns_failure_refresh_rate: DnsCluster_RefreshRate; respect_dns_ttl: boolean; dns_jitter: Duration; typed_dns_resolver_config: TypedExtensionConfig; dns_lookup_family: DnsLookupFamily; all_addresses_in_single_endpoint: boolean; dns_min_refresh_rate: Duration }> {}
+export interface DnsCluster_RefreshRate extends Fields<{ base_interval: Duration; max_interval: Duration }> {}
+export interface FilterStateValue extends Fields<{ object_key: string; format_string: SubstitutionFormatString; shared_with_upstream: FilterStateValue_SharedWithUpstream; skip_if_empty: boolean; factory_key: string }> {}
 export type FilterStateValue_SharedWithUpstream = 'NONE' | 'ONCE' | 'TRANSITIVE';
-export type Buffer = Fields<{ max_request_bytes: number }>;
-export type CredentialInjector = Fields<{ overwrite: boolean; allow_request_without_credential: boolean; credential: TypedExtensionConfig }>;
-export type FiltersHttpHeaderMutationHeaderMutation = Fields<{ mutations: Mutations; most_specific_header_mutations_wins: boolean }>;
-export type Mutations = Fields<{ request_mutations: readonly CommonMutationRulesHeaderMutation[]; response_mutations: readonly CommonMutationRulesHeaderMutation[]; query_parameter_mutations: readonly KeyValueMutation[]; response_trailers_mutations: readonly CommonMutationRulesHeaderMutation[]; request_trailers_mutations: readonly CommonMutationRulesHeaderMutation[]; formatters: readonly TypedExtensionConfig[] }>;
-export type FiltersHttpHealthCheckHealthCheck = Fields<{ pass_through_mode: boolean; cache_time: Duration; cluster_min_healthy_percentages: MapOf<Percent>; headers: readonly HeaderMatcher[] }>;
-export type Lua = Fields<{ source_codes: MapOf<DataSource>; default_source_code: DataSource; stat_prefix: string; clear_route_cache: boolean; filter_context: Readonly<Record<string, unknown>>; package_paths: readonly string[]; package_cpaths: readonly string[]; shared_vm_id: string }>;
-export type LuaPerRoute = Fields<{ disabled: boolean; name: string; source_code: DataSource; filter_context: Readonly<Record<string, unknown>>; package_paths: readonly string[]; package_cpaths: readonly string[]; shared_vm_id: string }>;
-export type FiltersHttpRbacRBAC = Fields<{ rules: RBAC; shadow_rules: RBAC; shadow_rules_stat_prefix: string; matcher: Matcher; shadow_matcher: Matcher; rules_stat_prefix: string; track_per_rule_stats: boolean }>;
-export type Router = Fields<{ dynamic_stats: boolean; upstream_log: readonly AccessLog[]; suppress_envoy_headers: boolean; strict_check_headers: readonly string[]; respect_expected_rq_timeout: boolean; suppress_grpc_request_failure_code_stats: boolean; upstream_http_filters: readonly HttpFilter[]; upstream_log_options: Router_UpstreamAccessLogOptions; reject_connect_request_early_data: boolean }>;
-export type Router_UpstreamAccessLogOptions = Fields<{ flush_upstream_log_on_upstream_stream: boolean; upstream_log_flush_interval: Duration }>;
-export type OriginalDst = MapOf<never>;
-export type FiltersListenerSetFilterStateConfig = Fields<{ on_accept: readonly FilterStateValue[] }>;
-export type TlsInspector = Fields<{ enable_ja3_fingerprinting: boolean; initial_read_buffer_size: number; enable_ja4_fingerprinting: boolean; close_connection_on_client_hello_parsing_errors: boolean; max_client_hello_size: number }>;
-export type ForwardProtoConfig = Fields<{ https_destination_ports: readonly number[]; http_destination_ports: readonly number[] }>;
-export type HttpConnectionManager = Fields<{ codec_type: HttpConnectionManager_CodecType; stat_prefix: string; rds: Rds; route_config: RouteConfiguration; http_filters: readonly HttpFilter[]; add_user_agent: boolean; tracing: HttpConnectionManager_Tracing; http_protocol_options: Http1ProtocolOptions; http2_protocol_options: Http2ProtocolOptions; server_name: string; drain_timeout: Duration; access_log: readonly AccessLog[]; use_remote_address: boolean; generate_request_id: boolean; forward_client_cert_details: HttpConnectionManager_ForwardClientCertDetails; set_current_client_cert_details: HttpConnectionManager_SetCurrentClientCertDetails; proxy_100_continue: boolean; xff_num_trusted_hops: number; represent_ipv4_remote_address_as_ipv4_mapped_ipv6: boolean; skip_xff_append: boolean; via: string; upgrade_configs: readonly HttpConnectionManager_UpgradeConfig[]; stream_idle_timeout: Duration; internal_address_config: HttpConnectionManager_InternalAddressConfig; delayed_close_timeout: Duration; request_timeout: Duration; max_request_headers_kb: number; normalize_path: boolean; scoped_routes: ScopedRoutes; preserve_external_request_id: boolean; merge_slashes: boolean; server_header_transformation: HttpConnectionManager_ServerHeaderTransformation; common_http_protocol_options: HttpProtocolOptions; request_id_extension: RequestIDExtension; always_set_request_id_in_response: boolean; local_reply_config: LocalReplyConfig; strip_matching_host_port: boolean; stream_error_on_invalid_http_message: boolean; request_headers_timeout: Duration; strip_any_host_port: boolean; path_normalization_options: HttpConnectionManager_PathNormalizationOptions; http3_protocol_options: Http3ProtocolOptions; path_with_escaped_slashes_action: HttpConnectionManager_PathWithEscapedSlashesAction; original_ip_detection_extensions: readonly TypedExtensionConfig[]; strip_trailing_host_dot: boolean; scheme_header_transformation: SchemeHeaderTransformation; proxy_status_config: HttpConnectionManager_ProxyStatusConfig; typed_header_validation_config: TypedExtensionConfig; append_x_forwarded_port: boolean; early_header_mutation_extensions: readonly TypedExtensionConfig[]; add_proxy_protocol_connection_state: boolean; access_log_options: HttpConnectionManager_HcmAccessLogOptions; append_local_overload: boolean; http1_safe_max_connection_duration: boolean; stream_flush_timeout: Duration; forward_client_cert_matcher: Matcher; forward_proto_config: ForwardProtoConfig; drain_timeout_jitter: Percent; record_route_resolution_stats: boolean }>;
+export interface Buffer extends Fields<{ max_request_bytes: number }> {}
+export interface CredentialInjector extends Fields<{ overwrite: boolean; allow_request_without_credential: boolean; credential: TypedExtensionConfig }> {}
+export interface FiltersHttpHeaderMutationHeaderMutation extends Fields<{ mutations: Mutations; most_specific_header_mutations_wins: boolean }> {}
+export interface Mutations extends Fields<{ request_mutations: readonly CommonMutationRulesHeaderMutation[]; response_mutations: readonly CommonMutationRulesHeaderMutation[]; query_parameter_mutations: readonly KeyValueMutation[]; response_trailers_mutations: readonly CommonMutationRulesHeaderMutation[]; request_trailers_mutations: readonly CommonMutationRulesHeaderMutation[]; formatters: readonly TypedExtensionConfig[] }> {}
+export interface FiltersHttpHealthCheckHealthCheck extends Fields<{ pass_through_mode: boolean; cache_time: Duration; cluster_min_healthy_percentages: MapOf<Percent>; headers: readonly HeaderMatcher[] }> {}
+export interface Lua extends Fields<{ source_codes: MapOf<DataSource>; default_source_code: DataSource; stat_prefix: string; clear_route_cache: boolean; filter_context: Readonly<Record<string, unknown>>; package_paths: readonly string[]; package_cpaths: readonly string[]; shared_vm_id: string }> {}
+export interface LuaPerRoute extends Fields<{ disabled: boolean; name: string; source_code: DataSource; filter_context: Readonly<Record<string, unknown>>; package_paths: readonly string[]; package_cpaths: readonly string[]; shared_vm_id: string }> {}
+export interface FiltersHttpRbacRBAC extends Fields<{ rules: RBAC; shadow_rules: RBAC; shadow_rules_stat_prefix: string; matcher: Matcher; shadow_matcher: Matcher; rules_stat_prefix: string; track_per_rule_stats: boolean }> {}
+export interface Router extends Fields<{ dynamic_stats: boolean; upstream_log: readonly AccessLog[]; suppress_envoy_headers: boolean; strict_check_headers: readonly string[]; respect_expected_rq_timeout: boolean; suppress_grpc_request_failure_code_stats: boolean; upstream_http_filters: readonly HttpFilter[]; upstream_log_options: Router_UpstreamAccessLogOptions; reject_connect_request_early_data: boolean }> {}
+export interface Router_UpstreamAccessLogOptions extends Fields<{ flush_upstream_log_on_upstream_stream: boolean; upstream_log_flush_interval: Duration }> {}
+export interface OriginalDst extends MapOf<never> {}
+export interface FiltersListenerSetFilterStateConfig extends Fields<{ on_accept: readonly FilterStateValue[] }> {}
+export interface TlsInspector extends Fields<{ enable_ja3_fingerprinting: boolean; initial_read_buffer_size: number; enable_ja4_fingerprinting: boolean; close_connection_on_client_hello_parsing_errors: boolean; max_client_hello_size: number }> {}
+export interface ForwardProtoConfig extends Fields<{ https_destination_ports: readonly number[]; http_destination_ports: readonly number[] }> {}
+export interface HttpConnectionManager extends Fields<{ codec_type: HttpConnectionManager_CodecType; stat_prefix: string; rds: Rds; route_config: RouteConfiguration; http_filters: readonly HttpFilter[]; add_user_agent: boolean; tracing: HttpConnectionManager_Tracing; http_protocol_options: Http1ProtocolOptions; http2_protocol_options: Http2ProtocolOptions; server_name: string; drain_timeout: Duration; access_log: readonly AccessLog[]; use_remote_address: boolean; generate_request_id: boolean; forward_client_cert_details: HttpConnectionManager_ForwardClientCertDetails; set_current_client_cert_details: HttpConnectionManager_SetCurrentClientCertDetails; proxy_100_continue: boolean; xff_num_trusted_hops: number; represent_ipv4_remote_address_as_ipv4_mapped_ipv6: boolean; skip_xff_append: boolean; via: string; upgrade_configs: readonly HttpConnectionManager_UpgradeConfig[]; stream_idle_timeout: Duration; internal_address_config: HttpConnectionManager_InternalAddressConfig; delayed_close_timeout: Duration; request_timeout: Duration; max_request_headers_kb: number; normalize_path: boolean; scoped_routes: ScopedRoutes; preserve_external_request_id: boolean; merge_slashes: boolean; server_header_transformation: HttpConnectionManager_ServerHeaderTransformation; common_http_protocol_options: HttpProtocolOptions; request_id_extension: RequestIDExtension; always_set_request_id_in_response: boolean; local_reply_config: LocalReplyConfig; strip_matching_host_port: boolean; stream_error_on_invalid_http_message: boolean; request_headers_timeout: Duration; strip_any_host_port: boolean; path_normalization_options: HttpConnectionManager_PathNormalizationOptions; http3_protocol_options: Http3ProtocolOptions; path_with_escaped_slashes_action: HttpConnectionManager_PathWithEscapedSlashesAction; original_ip_detection_extensions: readonly TypedExtensionConfig[]; strip_trailing_host_dot: boolean; scheme_header_transformation: SchemeHeaderTransformation; proxy_status_config: HttpConnectionManager_ProxyStatusConfig; typed_header_validation_config: TypedExtensionConfig; append_x_forwarded_port: boolean; early_header_mutation_extensions: readonly TypedExtensionConfig[]; add_proxy_protocol_connection_state: boolean; access_log_options: HttpConnectionManager_HcmAccessLogOptions; append_local_overload: boolean; http1_safe_max_connection_duration: boolean; stream_flush_timeout: Duration; forward_client_cert_matcher: Matcher; forward_proto_config: ForwardProtoConfig; drain_timeout_jitter: Percent; record_route_resolution_stats: boolean }> {}
 export type HttpConnectionManager_CodecType = 'AUTO' | 'HTTP1' | 'HTTP2' | 'HTTP3';
 export type HttpConnectionManager_ForwardClientCertDetails = 'SANITIZE' | 'FORWARD_ONLY' | 'APPEND_FORWARD' | 'SANITIZE_SET' | 'ALWAYS_FORWARD_ONLY';
 export type HttpConnectionManager_ForwardClientCertFormat = 'TEXT' | 'JSON';
-export type HttpConnectionManager_HcmAccessLogOptions = Fields<{ access_log_flush_interval: Duration; flush_access_log_on_new_request: boolean; flush_log_on_tunnel_successfully_established: boolean }>;
-export type HttpConnectionManager_InternalAddressConfig = Fields<{ unix_sockets: boolean; cidr_ranges: readonly CidrRange[] }>;
-export type HttpConnectionManager_PathNormalizationOptions = Fields<{ forwarding_transformation: PathTransformation; http_filter_transformation: PathTransformation }>;
+export interface HttpConnectionManager_HcmAccessLogOptions extends Fields<{ access_log_flush_interval: Duration; flush_access_log_on_new_request: boolean; flush_log_on_tunnel_successfully_established: boolean }> {}
+export interface HttpConnectionManager_InternalAddressConfig extends Fields<{ unix_sockets: boolean; cidr_ranges: readonly CidrRange[] }> {}
+export interface HttpConnectionManager_PathNormalizationOptions extends Fields<{ forwarding_transformation: PathTransformation; http_filter_transformation: PathTransformation }> {}
 export type HttpConnectionManager_PathWithEscapedSlashesAction = 'IMPLEMENTATION_SPECIFIC_DEFAULT' | 'KEEP_UNCHANGED' | 'REJECT_REQUEST' | 'UNESCAPE_AND_REDIRECT' | 'UNESCAPE_AND_FORWARD';
-export type HttpConnectionManager_ProxyStatusConfig = Fields<{ remove_details: boolean; remove_connection_termination_details: boolean; remove_response_flags: boolean; set_recommended_response_code: boolean; use_node_id: boolean; literal_proxy_name: string }>;
+export interface HttpConnectionManager_ProxyStatusConfig extends Fields<{ remove_details: boolean; remove_connection_termination_details: boolean; remove_response_flags: boolean; set_recommended_response_code: boolean; use_node_id: boolean; literal_proxy_name: string }> {}
 export type HttpConnectionManager_ServerHeaderTransformation = 'OVERWRITE' | 'APPEND_IF_ABSENT' | 'PASS_THROUGH';
-export type HttpConnectionManager_SetCurrentClientCertDetails = Fields<{ subject: boolean; cert: boolean; dns: boolean; uri: boolean; chain: boolean; format: HttpConnectionManager_ForwardClientCertFormat; issuer: boolean }>;
-export type HttpConnectionManager_Tracing = Fields<{ client_sampling: Percent; random_sampling: Percent; overall_sampling: Percent; verbose: boolean; max_path_tag_length: number; custom_tags: readonly CustomTag[]; provider: Tracing_Http; spawn_upstream_span: boolean; operation: string; upstream_operation: string; no_context_propagation: boolean }>;
-export type HttpConnectionManager_UpgradeConfig = Fields<{ upgrade_type: string; filters: readonly HttpFilter[]; enabled: boolean }>;
-export type HttpFilter = Fields<{ name: string; typed_config: Any; config_discovery: ExtensionConfigSource; is_optional: boolean; disabled: boolean }>;
-export type LocalReplyConfig = Fields<{ mappers: readonly ResponseMapper[]; body_format: SubstitutionFormatString }>;
-export type Rds = Fields<{ config_source: ConfigSource; route_config_name: string }>;
-export type RequestIDExtension = Fields<{ typed_config: Any }>;
-export type ResponseMapper = Fields<{ filter: AccessLogFilter; status_code: number; body: DataSource; body_format_override: SubstitutionFormatString; headers_to_add: readonly HeaderValueOption[] }>;
-export type ScopedRds = Fields<{ scoped_rds_config_source: ConfigSource; srds_resources_locator: string }>;
-export type ScopedRouteConfigurationsList = Fields<{ scoped_route_configurations: readonly ScopedRouteConfiguration[] }>;
-export type ScopedRoutes = Fields<{ name: string; scope_key_builder: ScopedRoutes_ScopeKeyBuilder; rds_config_source: ConfigSource; scoped_route_configurations_list: ScopedRouteConfigurationsList; scoped_rds: ScopedRds }>;
-export type ScopedRoutes_ScopeKeyBuilder = Fields<{ fragments: readonly ScopedRoutes_ScopeKeyBuilder_FragmentBuilder[] }>;
-export type ScopedRoutes_ScopeKeyBuilder_FragmentBuilder = Fields<{ header_value_extractor: ScopedRoutes_ScopeKeyBuilder_FragmentBuilder_HeaderValueExtractor }>;
-export type ScopedRoutes_ScopeKeyBuilder_FragmentBuilder_HeaderValueExtractor = Fields<{ name: string; element_separator: string; index: number; element: ScopedRoutes_ScopeKeyBuilder_FragmentBuilder_HeaderValueExtractor_KvElement }>;
-export type ScopedRoutes_ScopeKeyBuilder_FragmentBuilder_HeaderValueExtractor_KvElement = Fields<{ separator: string; key: string }>;
-export type FiltersNetworkSetFilterStateConfig = Fields<{ on_new_connection: readonly FilterStateValue[]; on_downstream_tls_handshake: readonly FilterStateValue[]; on_downstream_data: readonly FilterStateValue[] }>;
+export interface HttpConnectionManager_SetCurrentClientCertDetails extends Fields<{ subject: boolean; cert: boolean; dns: boolean; uri: boolean; chain: boolean; format: HttpConnectionManager_ForwardClientCertFormat; issuer: boolean }> {}
+export interface HttpConnectionManager_Tracing extends Fields<{ client_sampling: Percent; random_sampling: Percent; overall_sampling: Percent; verbose: boolean; max_path_tag_length: number; custom_tags: readonly CustomTag[]; provider: Tracing_Http; spawn_upstream_span: boolean; operation: string; upstream_operation: string; no_context_propagation: boolean }> {}
+export interface HttpConnectionManager_UpgradeConfig extends Fields<{ upgrade_type: string; filters: readonly HttpFilter[]; enabled: boolean }> {}
+export interface HttpFilter extends Fields<{ name: string; typed_config: Any; config_discovery: ExtensionConfigSource; is_optional: boolean; disabled: boolean }> {}
+export interface LocalReplyConfig extends Fields<{ mappers: readonly ResponseMapper[]; body_format: SubstitutionFormatString }> {}
+export interface Rds extends Fields<{ config_source: ConfigSource; route_config_name: string }> {}
+export interface RequestIDExtension extends Fields<{ typed_config: Any }> {}
+export interface ResponseMapper extends Fields<{ filter: AccessLogFilter; status_code: number; body: DataSource; body_format_override: SubstitutionFormatString; headers_to_add: readonly HeaderValueOption[] }> {}
+export interface ScopedRds extends Fields<{ scoped_rds_config_source: ConfigSource; srds_resources_locator: string }> {}
+export interface ScopedRouteConfigurationsList extends Fields<{ scoped_route_configurations: readonly ScopedRouteConfiguration[] }> {}
+export interface ScopedRoutes extends Fields<{ name: string; scope_key_builder: ScopedRoutes_ScopeKeyBuilder; rds_config_source: ConfigSource; scoped_route_configurations_list: ScopedRouteConfigurationsList; scoped_rds: ScopedRds }> {}
+export interface ScopedRoutes_ScopeKeyBuilder extends Fields<{ fragments: readonly ScopedRoutes_ScopeKeyBuilder_FragmentBuilder[] }> {}
+export interface ScopedRoutes_ScopeKeyBuilder_FragmentBuilder extends Fields<{ header_value_extractor: ScopedRoutes_ScopeKeyBuilder_FragmentBuilder_HeaderValueExtractor }> {}
+export interface ScopedRoutes_ScopeKeyBuilder_FragmentBuilder_HeaderValueExtractor extends Fields<{ name: string; element_separator: string; index: number; element: ScopedRoutes_ScopeKeyBuilder_FragmentBuilder_HeaderValueExtractor_KvElement }> {}
+export interface ScopedRoutes_ScopeKeyBuilder_FragmentBuilder_HeaderValueExtractor_KvElement extends Fields<{ separator: string; key: string }> {}
+export interface FiltersNetworkSetFilterStateConfig extends Fields<{ on_new_connection: readonly FilterStateValue[]; on_downstream_tls_handshake: readonly FilterStateValue[]; on_downstream_data: readonly FilterStateValue[] }> {}
 export type ProxyProtocolTlvMergePolicy = 'ADD_IF_ABSENT' | 'OVERWRITE_BY_TYPE_IF_EXISTS_OR_ADD' | 'APPEND_IF_EXISTS_OR_ADD';
-export type TcpProxy = Fields<{ stat_prefix: string; cluster: string; downstream_idle_timeout: Duration; upstream_idle_timeout: Duration; access_log: readonly AccessLog[]; max_connect_attempts: number; idle_timeout: Duration; metadata_match: Metadata; weighted_clusters: TcpProxy_WeightedCluster; hash_policy: readonly HashPolicy[]; tunneling_config: TcpProxy_TunnelingConfig; max_downstream_connection_duration: Duration; on_demand: TcpProxy_OnDemand; access_log_options: TcpProxy_TcpAccessLogOptions; backoff_options: BackoffStrategy; proxy_protocol_tlvs: readonly TlvEntry[]; max_downstream_connection_duration_jitter_percentage: Percent; upstream_connect_mode: UpstreamConnectMode; max_early_data_bytes: number; proxy_protocol_tlv_merge_policy: ProxyProtocolTlvMergePolicy; check_drain_close: boolean }>;
-export type TcpProxy_OnDemand = Fields<{ odcds_config: ConfigSource; resources_locator: string; timeout: Duration }>;
-export type TcpProxy_TcpAccessLogOptions = Fields<{ access_log_flush_interval: Duration; flush_access_log_on_connected: boolean; flush_access_log_on_start: boolean }>;
-export type TcpProxy_TunnelingConfig = Fields<{ hostname: string; use_post: boolean; headers_to_add: readonly HeaderValueOption[]; propagate_response_headers: boolean; post_path: string; propagate_response_trailers: boolean; request_id_extension: RequestIDExtension; request_id_header: string; request_id_metadata_key: string; formatters: readonly TypedExtensionConfig[] }>;
-export type TcpProxy_WeightedCluster = Fields<{ clusters: readonly TcpProxy_WeightedCluster_ClusterWeight[] }>;
-export type TcpProxy_WeightedCluster_ClusterWeight = Fields<{ name: string; weight: number; metadata_match: Metadata }>;
+export interface TcpProxy extends Fields<{ stat_prefix: string; cluster: string; downstream_idle_timeout: Duration; upstream_idle_timeout: Duration; access_log: readonly AccessLog[]; max_connect_attempts: number; idle_timeout: Duration; metadata_match: Metadata; weighted_clusters: TcpProxy_WeightedCluster; hash_policy: readonly HashPolicy[]; tunneling_config: TcpProxy_TunnelingConfig; max_downstream_connection_duration: Duration; on_demand: TcpProxy_OnDemand; access_log_options: TcpProxy_TcpAccessLogOptions; backoff_options: BackoffStrategy; proxy_protocol_tlvs: readonly TlvEntry[]; max_downstream_connection_duration_jitter_percentage: Percent; upstream_connect_mode: UpstreamConnectMode; max_early_data_bytes: number; proxy_protocol_tlv_merge_policy: ProxyProtocolTlvMergePolicy; check_drain_close: boolean }> {}
+export interface TcpProxy_OnDemand extends Fields<{ odcds_config: ConfigSource; resources_locator: string; timeout: Duration }> {}
+export interface TcpProxy_TcpAccessLogOptions extends Fields<{ access_log_flush_interval: Duration; flush_access_log_on_connected: boolean; flush_access_log_on_start: boolean }> {}
+export interface TcpProxy_TunnelingConfig extends Fields<{ hostname: string; use_post: boolean; headers_to_add: readonly HeaderValueOption[]; propagate_response_headers: boolean; post_path: string; propagate_response_trailers: boolean; request_id_extension: RequestIDExtension; request_id_header: string; request_id_metadata_key: string; formatters: readonly TypedExtensionConfig[] }> {}
+export interface TcpProxy_WeightedCluster extends Fields<{ clusters: readonly TcpProxy_WeightedCluster_ClusterWeight[] }> {}
+export interface TcpProxy_WeightedCluster_ClusterWeight extends Fields<{ name: string; weight: number; metadata_match: Metadata }> {}
 export type UpstreamConnectMode = 'IMMEDIATE' | 'ON_DOWNSTREAM_DATA' | 'ON_DOWNSTREAM_TLS_HANDSHAKE';
-export type HttpEarlyHeaderMutationHeaderMutationHeaderMutation = Fields<{ mutations: readonly CommonMutationRulesHeaderMutation[] }>;
-export type PreserveCaseFormatterConfig = Fields<{ forward_reason_phrase: boolean; formatter_type_on_envoy_headers: PreserveCaseFormatterConfig_FormatterTypeOnEnvoyHeaders }>;
+export interface HttpEarlyHeaderMutationHeaderMutationHeaderMutation extends Fields<{ mutations: readonly CommonMutationRulesHeaderMutation[] }> {}
+export interface PreserveCaseFormatterConfig extends Fields<{ forward_reason_phrase: boolean; formatter_type_on_envoy_headers: PreserveCaseFormatterConfig_FormatterTypeOnEnvoyHeaders }> {}
 export type PreserveCaseFormatterConfig_FormatterTypeOnEnvoyHeaders = 'DEFAULT' | 'PROPER_CASE';
-export type Generic = Fields<{ credential: SdsSecretConfig; header: string; header_value_prefix: string }>;
-export type ApplicationProtocolInput = MapOf<never>;
-export type DestinationIPInput = MapOf<never>;
-export type DestinationPortInput = MapOf<never>;
-export type FilterStateInput = Fields<{ key: string; field: string }>;
-export type SourceIPInput = MapOf<never>;
-export type TransportProtocolInput = MapOf<never>;
-export type Ip = Fields<{ cidr_ranges: readonly CidrRange[]; stat_prefix: string }>;
-export type CaresDnsResolverConfig = Fields<{ resolvers: readonly Address[]; dns_resolver_options: DnsResolverOptions; use_resolvers_as_fallback: boolean; filter_unroutable_families: boolean; udp_max_queries: number; query_timeout_seconds: number; query_tries: number; rotate_nameservers: boolean; edns0_max_payload_size: number; max_udp_channel_duration: Duration; reinit_channel_on_timeout: boolean; qcache_max_ttl: number }>;
-export type UriTemplateMatchConfig = Fields<{ path_template: string }>;
-export type DownstreamConnectionsConfig = Fields<{ max_active_downstream_connections: number }>;
-export type FixedHeapConfig = Fields<{ max_heap_size_bytes: number; max_heap_size_bytes_runtime: RuntimeUInt64 }>;
-export type InternalUpstreamTransport = Fields<{ passthrough_metadata: readonly InternalUpstreamTransport_MetadataValueSource[]; transport_socket: TransportSocket }>;
-export type InternalUpstreamTransport_MetadataValueSource = Fields<{ kind: MetadataKind; name: string }>;
-export type RawBuffer = MapOf<never>;
-export type CertificateProviderPluginInstance = Fields<{ instance_name: string; certificate_name: string }>;
-export type CertificateValidationContext = Fields<{ trusted_ca: DataSource; verify_certificate_hash: readonly string[]; verify_certificate_spki: readonly string[]; require_signed_certificate_timestamp: boolean; crl: DataSource; allow_expired_certificate: boolean; trust_chain_verification: CertificateValidationContext_TrustChainVerification; watched_directory: WatchedDirectory; custom_validator_config: TypedExtensionConfig; ca_certificate_provider_instance: CertificateProviderPluginInstance; only_verify_leaf_cert_crl: boolean; match_typed_subject_alt_names: readonly SubjectAltNameMatcher[]; max_verify_depth: number; system_root_certs: CertificateValidationContext_SystemRootCerts; suppress_client_ca_list: boolean }>;
-export type CertificateValidationContext_SystemRootCerts = MapOf<never>;
+export interface Generic extends Fields<{ credential: SdsSecretConfig; header: string; header_value_prefix: string }> {}
+export interface ApplicationProtocolInput extends MapOf<never> {}
+export interface DestinationIPInput extends MapOf<never> {}
+export interface DestinationPortInput extends MapOf<never> {}
+export interface FilterStateInput extends Fields<{ key: string; field: string }> {}
+export interface SourceIPInput extends MapOf<never> {}
+export interface TransportProtocolInput extends MapOf<never> {}
+export interface Ip extends Fields<{ cidr_ranges: readonly CidrRange[]; stat_prefix: string }> {}
+export interface CaresDnsResolverConfig extends Fields<{ resolvers: readonly Address[]; dns_resolver_options: DnsResolverOptions; use_resolvers_as_fallback: boolean; filter_unroutable_families: boolean; udp_max_queries: number; query_timeout_seconds: number; query_tries: number; rotate_nameservers: boolean; edns0_max_payload_size: number; max_udp_channel_duration: Duration; reinit_channel_on_timeout: boolean; qcache_max_ttl: number }> {}
+export interface UriTemplateMatchConfig extends Fields<{ path_template: string }> {}
+export interface DownstreamConnectionsConfig extends Fields<{ max_active_downstream_connections: number }> {}
+export interface FixedHeapConfig extends Fields<{ max_heap_size_bytes: number; max_heap_size_bytes_runtime: RuntimeUInt64 }> {}
+export interface InternalUpstreamTransport extends Fields<{ passthrough_metadata: readonly InternalUpstreamTransport_MetadataValueSource[]; transport_socket: TransportSocket }> {}
+export interface InternalUpstreamTransport_MetadataValueSource extends Fields<{ kind: MetadataKind; name: string }> {}
+export interface RawBuffer extends MapOf<never> {}
+export interface CertificateProviderPluginInstance extends Fields<{ instance_name: string; certificate_name: string }> {}
+export interface CertificateValidationContext extends Fields<{ trusted_ca: DataSource; verify_certificate_hash: readonly string[]; verify_certificate_spki: readonly string[]; require_signed_certificate_timestamp: boolean; crl: DataSource; allow_expired_certificate: boolean; trust_chain_verification: CertificateValidationContext_TrustChainVerification; watched_directory: WatchedDirectory; custom_validator_config: TypedExtensionConfig; ca_certificate_provider_instance: CertificateProviderPluginInstance; only_verify_leaf_cert_crl: boolean; match_typed_subject_alt_names: readonly SubjectAltNameMatcher[]; max_verify_depth: number; system_root_certs: CertificateValidationContext_SystemRootCerts; suppress_client_ca_list: boolean }> {}
+export interface CertificateValidationContext_SystemRootCerts extends MapOf<never> {}
 export type CertificateValidationContext_TrustChainVerification = 'VERIFY_TRUST_CHAIN' | 'ACCEPT_UNTRUSTED';
-export type CommonTlsContext = Fields<{ tls_params: TlsParameters; tls_certificates: readonly TlsCertificate[]; validation_context: CertificateValidationContext; alpn_protocols: readonly string[]; tls_certificate_sds_secret_configs: readonly SdsSecretConfig[]; validation_context_sds_secret_config: SdsSecretConfig; combined_validation_context: CommonTlsContext_CombinedCertificateValidationContext; custom_handshaker: TypedExtensionConfig; tls_certificate_provider_instance: CertificateProviderPluginInstance; key_log: TlsKeyLog; custom_tls_certificate_selector: TypedExtensionConfig }>;
-export type CommonTlsContext_CombinedCertificateValidationContext = Fields<{ default_validation_context: CertificateValidationContext; validation_context_sds_secret_config: SdsSecretConfig }>;
-export type DownstreamTlsContext = Fields<{ common_tls_context: CommonTlsContext; require_client_certificate: boolean; require_sni: boolean; session_ticket_keys: TlsSessionTicketKeys; session_ticket_keys_sds_secret_config: SdsSecretConfig; session_timeout: Duration; disable_stateless_session_resumption: boolean; ocsp_staple_policy: DownstreamTlsContext_OcspStaplePolicy; full_scan_certs_on_sni_mismatch: boolean; disable_stateful_session_resumption: boolean; prefer_client_ciphers: boolean }>;
+export interface CommonTlsContext extends Fields<{ tls_params: TlsParameters; tls_certificates: readonly TlsCertificate[]; validation_context: CertificateValidationContext; alpn_protocols: readonly string[]; tls_certificate_sds_secret_configs: readonly SdsSecretConfig[]; validation_context_sds_secret_config: SdsSecretConfig; combined_validation_context: CommonTlsContext_CombinedCertificateValidationContext; custom_handshaker: TypedExtensionConfig; tls_certificate_provider_instance: CertificateProviderPluginInstance; key_log: TlsKeyLog; custom_tls_certificate_selector: TypedExtensionConfig }> {}
+export interface CommonTlsContext_CombinedCertificateValidationContext extends Fields<{ default_validation_context: CertificateValidationContext; validation_context_sds_secret_config: SdsSecretConfig }> {}
+export interface DownstreamTlsContext extends Fields<{ common_tls_context: CommonTlsContext; require_client_certificate: boolean; require_sni: boolean; session_ticket_keys: TlsSessionTicketKeys; session_ticket_keys_sds_secret_config: SdsSecretConfig; session_timeout: Duration; disable_stateless_session_resumption: boolean; ocsp_staple_policy: DownstreamTlsContext_OcspStaplePolicy; full_scan_certs_on_sni_mismatch: boolean; disable_stateful_session_resumption: boolean; prefer_client_ciphers: boolean }> {}
 export type DownstreamTlsContext_OcspStaplePolicy = 'LENIENT_STAPLING' | 'STRICT_STAPLING' | 'MUST_STAPLE';
-export type GenericSecret = Fields<{ secret: DataSource; secrets: MapOf<DataSource> }>;
-export type PrivateKeyProvider = Fields<{ provider_name: string; typed_config: Any; fallback: boolean }>;
-export type SdsSecretConfig = Fields<{ name: string; sds_config: ConfigSource }>;
-export type Secret = Fields<{ name: string; tls_certificate: TlsCertificate; session_ticket_keys: TlsSessionTicketKeys; validation_context: CertificateValidationContext; generic_secret: GenericSecret }>;
-export type SubjectAltNameMatcher = Fields<{ san_type: SubjectAltNameMatcher_SanType; matcher: TypeMatcherStringMatcher; oid: string }>;
+export interface GenericSecret extends Fields<{ secret: DataSource; secrets: MapOf<DataSource> }> {}
+export interface PrivateKeyProvider extends Fields<{ provider_name: string; typed_config: Any; fallback: boolean }> {}
+export interface SdsSecretConfig extends Fields<{ name: string; sds_config: ConfigSource }> {}
+export interface Secret extends Fields<{ name: string; tls_certificate: TlsCertificate; session_ticket_keys: TlsSessionTicketKeys; validation_context: CertificateValidationContext; generic_secret: GenericSecret }> {}
+export interface SubjectAltNameMatcher extends Fields<{ san_type: SubjectAltNameMatcher_SanType; matcher: TypeMatcherStringMatcher; oid: string }> {}
 export type SubjectAltNameMatcher_SanType = 'SAN_TYPE_UNSPECIFIED' | 'EMAIL' | 'DNS' | 'URI' | 'IP_ADDRESS' | 'OTHER_NAME';
-export type TlsCertificate = Fields<{ certificate_chain: DataSource; private_key: DataSource; password: DataSource; ocsp_staple: DataSource; signed_certificate_timestamp: readonly DataSource[]; private_key_provider: PrivateKeyProvider; watched_directory: WatchedDirectory; pkcs12: DataSource; tls_params: TlsParameters }>;
-export type TlsKeyLog = Fields<{ path: string; local_address_range: readonly CidrRange[]; remote_address_range: readonly CidrRange[] }>;
-export type TlsParameters = Fields<{ tls_minimum_protocol_version: TlsParameters_TlsProtocol; tls_maximum_protocol_version: TlsParameters_TlsProtocol; cipher_suites: readonly string[]; ecdh_curves: readonly string[]; signature_algorithms: readonly string[]; compliance_policies: readonly TlsParameters_CompliancePolicy[] }>;
+export interface TlsCertificate extends Fields<{ certificate_chain: DataSource; private_key: DataSource; password: DataSource; ocsp_staple: DataSource; signed_certificate_timestamp: readonly DataSource[]; private_key_provider: PrivateKeyProvider; watched_directory: WatchedDirectory; pkcs12: DataSource; tls_params: TlsParameters }> {}
+export interface TlsKeyLog extends Fields<{ path: string; local_address_range: readonly CidrRange[]; remote_address_range: readonly CidrRange[] }> {}
+export interface TlsParameters extends Fields<{ tls_minimum_protocol_version: TlsParameters_TlsProtocol; tls_maximum_protocol_version: TlsParameters_TlsProtocol; cipher_suites: readonly string[]; ecdh_curves: readonly string[]; signature_algorithms: readonly string[]; compliance_policies: readonly TlsParameters_CompliancePolicy[] }> {}
 export type TlsParameters_CompliancePolicy = 'FIPS_202205' | 'CNSA2_202603' | 'CNSA1_202603';
 export type TlsParameters_TlsProtocol = 'TLS_AUTO' | 'TLSv1_0' | 'TLSv1_1' | 'TLSv1_2' | 'TLSv1_3';
-export type TlsSessionTicketKeys = Fields<{ keys: readonly DataSource[] }>;
-export type UpstreamTlsContext = Fields<{ common_tls_context: CommonTlsContext; sni: string; allow_renegotiation: boolean; max_session_keys: number; auto_host_sni: boolean; auto_sni_san_validation: boolean }>;
-export type UpstreamsHttpHttpProtocolOptions = Fields<{ common_http_protocol_options: HttpProtocolOptions; upstream_http_protocol_options: UpstreamHttpProtocolOptions; explicit_http_config: HttpProtocolOptions_ExplicitHttpConfig; use_downstream_protocol_config: HttpProtocolOptions_UseDownstreamHttpConfig; auto_config: HttpProtocolOptions_AutoHttpConfig; http_filters: readonly HttpFilter[]; header_validation_config: TypedExtensionConfig; outlier_detection: HttpProtocolOptions_OutlierDetection; request_mirror_policies: readonly RouteAction_RequestMirrorPolicy[]; hash_policy: readonly RouteAction_HashPolicy[]; retry_policy: RetryPolicy }>;
-export type HttpProtocolOptions_AutoHttpConfig = Fields<{ http_protocol_options: Http1ProtocolOptions; http2_protocol_options: Http2ProtocolOptions; http3_protocol_options: Http3ProtocolOptions; alternate_protocols_cache_options: AlternateProtocolsCacheOptions }>;
-export type HttpProtocolOptions_ExplicitHttpConfig = Fields<{ http_protocol_options: Http1ProtocolOptions; http2_protocol_options: Http2ProtocolOptions; http3_protocol_options: Http3ProtocolOptions }>;
-export type HttpProtocolOptions_OutlierDetection = Fields<{ error_matcher: MatchPredicate }>;
-export type HttpProtocolOptions_UseDownstreamHttpConfig = Fields<{ http_protocol_options: Http1ProtocolOptions; http2_protocol_options: Http2ProtocolOptions; http3_protocol_options: Http3ProtocolOptions }>;
-export type PathTransformation = Fields<{ operations: readonly PathTransformation_Operation[] }>;
-export type PathTransformation_Operation = Fields<{ normalize_path_rfc_3986: PathTransformation_Operation_NormalizePathRFC3986; merge_slashes: PathTransformation_Operation_MergeSlashes }>;
-export type PathTransformation_Operation_MergeSlashes = MapOf<never>;
-export type PathTransformation_Operation_NormalizePathRFC3986 = MapOf<never>;
-export type AddressMatcher = Fields<{ ranges: readonly XdsCoreCidrRange[]; invert_match: boolean }>;
-export type DoubleMatcher = Fields<{ range: DoubleRange; exact: number }>;
-export type FilterStateMatcher = Fields<{ key: string; string_match: TypeMatcherStringMatcher; address_match: AddressMatcher }>;
-export type ListMatcher = Fields<{ one_of: ValueMatcher }>;
-export type ListStringMatcher = Fields<{ patterns: readonly TypeMatcherStringMatcher[] }>;
-export type MetadataMatcher = Fields<{ filter: string; path: readonly MetadataMatcher_PathSegment[]; value: ValueMatcher; invert: boolean }>;
-export type MetadataMatcher_PathSegment = Fields<{ key: string }>;
-export type OrMatcher = Fields<{ value_matchers: readonly ValueMatcher[] }>;
-export type PathMatcher = Fields<{ path: TypeMatcherStringMatcher }>;
-export type RegexMatchAndSubstitute = Fields<{ pattern: TypeMatcherRegexMatcher; substitution: string }>;
-export type TypeMatcherRegexMatcher = Fields<{ regex: string }>;
-export type TypeMatcherStringMatcher = Fields<{ exact: string; prefix: string; suffix: string; safe_regex: TypeMatcherRegexMatcher; ignore_case: boolean; contains: string; custom: XdsCoreTypedExtensionConfig }>;
-export type ValueMatcher = Fields<{ null_match: ValueMatcher_NullMatch; double_match: DoubleMatcher; string_match: TypeMatcherStringMatcher; bool_match: boolean; present_match: boolean; list_match: ListMatcher; or_match: OrMatcher }>;
-export type ValueMatcher_NullMatch = MapOf<never>;
-export type MetadataKey = Fields<{ key: string; path: readonly MetadataKey_PathSegment[] }>;
-export type MetadataKey_PathSegment = Fields<{ key: string; index: number }>;
-export type MetadataKind = Fields<{ request: MetadataKind_Request; route: MetadataKind_Route; cluster: MetadataKind_Cluster; host: MetadataKind_Host }>;
-export type MetadataKind_Cluster = MapOf<never>;
-export type MetadataKind_Host = MapOf<never>;
-export type MetadataKind_Request = MapOf<never>;
-export type MetadataKind_Route = MapOf<never>;
-export type CustomTag = Fields<{ tag: string; literal: CustomTag_Literal; environment: CustomTag_Environment; request_header: CustomTag_Header; metadata: CustomTag_Metadata; value: string; value_type: CustomTag_ValueType }>;
-export type CustomTag_Environment = Fields<{ name: string; default_value: string }>;
-export type CustomTag_Header = Fields<{ name: string; default_value: string }>;
-export type CustomTag_Literal = Fields<{ value: string }>;
-export type CustomTag_Metadata = Fields<{ kind: MetadataKind; metadata_key: MetadataKey; default_value: string }>;
+export interface TlsSessionTicketKeys extends Fields<{ keys: readonly DataSource[] }> {}
+export interface UpstreamTlsContext extends Fields<{ common_tls_context: CommonTlsContext; sni: string; allow_renegotiation: boolean; max_session_keys: number; auto_host_sni: boolean; auto_sni_san_validation: boolean }> {}
+export interface UpstreamsHttpHttpProtocolOptions extends Fields<{ common_http_protocol_options: HttpProtocolOptions; upstream_http_protocol_options: UpstreamHttpProtocolOptions; explicit_http_config: HttpProtocolOptions_ExplicitHttpConfig; use_downstream_protocol_config: HttpProtocolOptions_UseDownstreamHttpConfig; auto_config: HttpProtocolOptions_AutoHttpConfig; http_filters: readonly HttpFilter[]; header_validation_config: TypedExtensionConfig; outlier_detection: HttpProtocolOptions_OutlierDetection; request_mirror_policies: readonly RouteAction_RequestMirrorPolicy[]; hash_policy: readonly RouteAction_HashPolicy[]; retry_policy: RetryPolicy }> {}
+export interface HttpProtocolOptions_AutoHttpConfig extends Fields<{ http_protocol_options: Http1ProtocolOptions; http2_protocol_options: Http2ProtocolOptions; http3_protocol_options: Http3ProtocolOptions; alternate_protocols_cache_options: AlternateProtocolsCacheOptions }> {}
+export interface HttpProtocolOptions_ExplicitHttpConfig extends Fields<{ http_protocol_options: Http1ProtocolOptions; http2_protocol_options: Http2ProtocolOptions; http3_protocol_options: Http3ProtocolOptions }> {}
+export interface HttpProtocolOptions_OutlierDetection extends Fields<{ error_matcher: MatchPredicate }> {}
+export interface HttpProtocolOptions_UseDownstreamHttpConfig extends Fields<{ http_protocol_options: Http1ProtocolOptions; http2_protocol_options: Http2ProtocolOptions; http3_protocol_options: Http3ProtocolOptions }> {}
+export interface PathTransformation extends Fields<{ operations: readonly PathTransformation_Operation[] }> {}
+export interface PathTransformation_Operation extends Fields<{ normalize_path_rfc_3986: PathTransformation_Operation_NormalizePathRFC3986; merge_slashes: PathTransformation_Operation_MergeSlashes }> {}
+export interface PathTransformation_Operation_MergeSlashes extends MapOf<never> {}
+export interface PathTransformation_Operation_NormalizePathRFC3986 extends MapOf<never> {}
+export interface AddressMatcher extends Fields<{ ranges: readonly XdsCoreCidrRange[]; invert_match: boolean }> {}
+export interface DoubleMatcher extends Fields<{ range: DoubleRange; exact: number }> {}
+export interface FilterStateMatcher extends Fields<{ key: string; string_match: TypeMatcherStringMatcher; address_match: AddressMatcher }> {}
+export interface ListMatcher extends Fields<{ one_of: ValueMatcher }> {}
+export interface ListStringMatcher extends Fields<{ patterns: readonly TypeMatcherStringMatcher[] }> {}
+export interface MetadataMatcher extends Fields<{ filter: string; path: readonly MetadataMatcher_PathSegment[]; value: ValueMatcher; invert: boolean }> {}
+export interface MetadataMatcher_PathSegment extends Fields<{ key: string }> {}
+export interface OrMatcher extends Fields<{ value_matchers: readonly ValueMatcher[] }> {}
+export interface PathMatcher extends Fields<{ path: TypeMatcherStringMatcher }> {}
+export interface RegexMatchAndSubstitute extends Fields<{ pattern: TypeMatcherRegexMatcher; substitution: string }> {}
+export interface TypeMatcherRegexMatcher extends Fields<{ regex: string }> {}
+export interface TypeMatcherStringMatcher extends Fields<{ exact: string; prefix: string; suffix: string; safe_regex: TypeMatcherRegexMatcher; ignore_case: boolean; contains: string; custom: XdsCoreTypedExtensionConfig }> {}
+export interface ValueMatcher extends Fields<{ null_match: ValueMatcher_NullMatch; double_match: DoubleMatcher; string_match: TypeMatcherStringMatcher; bool_match: boolean; present_match: boolean; list_match: ListMatcher; or_match: OrMatcher }> {}
+export interface ValueMatcher_NullMatch extends MapOf<never> {}
+export interface MetadataKey extends Fields<{ key: string; path: readonly MetadataKey_PathSegment[] }> {}
+export interface MetadataKey_PathSegment extends Fields<{ key: string; index: number }> {}
+export interface MetadataKind extends Fields<{ request: MetadataKind_Request; route: MetadataKind_Route; cluster: MetadataKind_Cluster; host: MetadataKind_Host }> {}
+export interface MetadataKind_Cluster extends MapOf<never> {}
+export interface MetadataKind_Host extends MapOf<never> {}
+export interface MetadataKind_Request extends MapOf<never> {}
+export interface MetadataKind_Route extends MapOf<never> {}
+export interface CustomTag extends Fields<{ tag: string; literal: CustomTag_Literal; environment: CustomTag_Environment; request_header: CustomTag_Header; metadata: CustomTag_Metadata; value: string; value_type: CustomTag_ValueType }> {}
+export interface CustomTag_Environment extends Fields<{ name: string; default_value: string }> {}
+export interface CustomTag_Header extends Fields<{ name: string; default_value: string }> {}
+export interface CustomTag_Literal extends Fields<{ value: string }> {}
+export interface CustomTag_Metadata extends Fields<{ kind: MetadataKind; metadata_key: MetadataKey; default_value: string }> {}
 export type CustomTag_ValueType = 'UNSPECIFIED' | 'STRING' | 'INT' | 'DOUBLE' | 'BOOL';
 export type CodecClientType = 'HTTP1' | 'HTTP2' | 'HTTP3';
-export type DoubleRange = Fields<{ start: number; end: number }>;
-export type FractionalPercent = Fields<{ numerator: number; denominator: FractionalPercent_DenominatorType }>;
+export interface DoubleRange extends Fields<{ start: number; end: number }> {}
+export interface FractionalPercent extends Fields<{ numerator: number; denominator: FractionalPercent_DenominatorType }> {}
 export type FractionalPercent_DenominatorType = 'HUNDRED' | 'TEN_THOUSAND' | 'MILLION';
-export type HashPolicy = Fields<{ source_ip: HashPolicy_SourceIp; filter_state: HashPolicy_FilterState }>;
-export type HashPolicy_FilterState = Fields<{ key: string }>;
-export type HashPolicy_SourceIp = MapOf<never>;
-export type Int32Range = Fields<{ start: number; end: number }>;
-export type Int64Range = Fields<{ start: number; end: number }>;
-export type Percent = Fields<{ value: number }>;
+export interface HashPolicy extends Fields<{ source_ip: HashPolicy_SourceIp; filter_state: HashPolicy_FilterState }> {}
+export interface HashPolicy_FilterState extends Fields<{ key: string }> {}
+export interface HashPolicy_SourceIp extends MapOf<never> {}
+export interface Int32Range extends Fields<{ start: number; end: number }> {}
+export interface Int64Range extends Fields<{ start: number; end: number }> {}
+export interface Percent extends Fields<{ value: number }> {}
 export type RateLimitUnit = 'UNKNOWN' | 'SECOND' | 'MINUTE' | 'HOUR' | 'DAY' | 'MONTH' | 'YEAR';
-export type Scope = Fields<{ max_counters: number; max_gauges: number; max_histograms: number; enable_eviction: boolean; prefix: string; sharing_name: string }>;
-export type SemanticVersion = Fields<{ major_number: number; minor_number: number; patch: number }>;
-export type BoolValue = Fields<{ value: boolean }>;
-export type DoubleValue = Fields<{ value: number }>;
-export type Empty = MapOf<never>;
-export type ListValue = Fields<{ values: readonly unknown[] }>;
+export interface Scope extends Fields<{ max_counters: number; max_gauges: number; max_histograms: number; enable_eviction: boolean; prefix: string; sharing_name: string }> {}
+export interface SemanticVersion extends Fields<{ major_number: number; minor_number: number; patch: number }> {}
+export interface BoolValue extends Fields<{ value: boolean }> {}
+export interface DoubleValue extends Fields<{ value: number }> {}
+export interface Empty extends MapOf<never> {}
+export interface ListValue extends Fields<{ values: readonly unknown[] }> {}
 export type NullValue = 'NULL_VALUE';
-export type StringValue = Fields<{ value: string }>;
-export type UInt32Value = Fields<{ value: number }>;
-export type UInt64Value = Fields<{ value: number }>;
-export type Authority = Fields<{ name: string }>;
-export type XdsCoreCidrRange = Fields<{ address_prefix: string; prefix_len: number }>;
-export type ContextParams = Fields<{ params: MapOf<string> }>;
-export type XdsCoreTypedExtensionConfig = Fields<{ name: string; typed_config: Any }>;
-export type Matcher = Fields<{ matcher_list: Matcher_MatcherList; matcher_tree: Matcher_MatcherTree; on_no_match: Matcher_OnMatch }>;
-export type Matcher_MatcherList = Fields<{ matchers: readonly Matcher_MatcherList_FieldMatcher[] }>;
-export type Matcher_MatcherList_FieldMatcher = Fields<{ predicate: Matcher_MatcherList_Predicate; on_match: Matcher_OnMatch }>;
-export type Matcher_MatcherList_Predicate = Fields<{ single_predicate: Matcher_MatcherList_Predicate_SinglePredicate; or_matcher: Matcher_MatcherList_Predicate_PredicateList; and_matcher: Matcher_MatcherList_Predicate_PredicateList; not_matcher: Matcher_MatcherList_Predicate }>;
-export type Matcher_MatcherList_Predicate_PredicateList = Fields<{ predicate: readonly Matcher_MatcherList_Predicate[] }>;
-export type Matcher_MatcherList_Predicate_SinglePredicate = Fields<{ input: XdsCoreTypedExtensionConfig; value_match: StringMatcher; custom_match: XdsCoreTypedExtensionConfig }>;
-export type Matcher_MatcherTree = Fields<{ input: XdsCoreTypedExtensionConfig; exact_match_map: Matcher_MatcherTree_MatchMap; prefix_match_map: Matcher_MatcherTree_MatchMap; custom_match: XdsCoreTypedExtensionConfig }>;
-export type Matcher_MatcherTree_MatchMap = Fields<{ map: MapOf<Matcher_OnMatch> }>;
-export type Matcher_OnMatch = Fields<{ matcher: Matcher; action: XdsCoreTypedExtensionConfig; keep_matching: boolean }>;
-export type RegexMatcher = Fields<{ google_re2: RegexMatcher_GoogleRE2; regex: string }>;
-export type RegexMatcher_GoogleRE2 = MapOf<never>;
-export type StringMatcher = Fields<{ exact: string; prefix: string; suffix: string; safe_regex: RegexMatcher; ignore_case: boolean; contains: string; custom: XdsCoreTypedExtensionConfig }>;
-export type TypedStruct = Fields<{ type_url: string; value: Readonly<Record<string, unknown>> }>;
+export interface StringValue extends Fields<{ value: string }> {}
+export interface UInt32Value extends Fields<{ value: number }> {}
+export interface UInt64Value extends Fields<{ value: number }> {}
+export interface Authority extends Fields<{ name: string }> {}
+export interface XdsCoreCidrRange extends Fields<{ address_prefix: string; prefix_len: number }> {}
+export interface ContextParams extends Fields<{ params: MapOf<string> }> {}
+export interface XdsCoreTypedExtensionConfig extends Fields<{ name: string; typed_config: Any }> {}
+export interface Matcher extends Fields<{ matcher_list: Matcher_MatcherList; matcher_tree: Matcher_MatcherTree; on_no_match: Matcher_OnMatch }> {}
+export interface Matcher_MatcherList extends Fields<{ matchers: readonly Matcher_MatcherList_FieldMatcher[] }> {}
+export interface Matcher_MatcherList_FieldMatcher extends Fields<{ predicate: Matcher_MatcherList_Predicate; on_match: Matcher_OnMatch }> {}
+export interface Matcher_MatcherList_Predicate extends Fields<{ single_predicate: Matcher_MatcherList_Predicate_SinglePredicate; or_matcher: Matcher_MatcherList_Predicate_PredicateList; and_matcher: Matcher_MatcherList_Predicate_PredicateList; not_matcher: Matcher_MatcherList_Predicate }> {}
+export interface Matcher_MatcherList_Predicate_PredicateList extends Fields<{ predicate: readonly Matcher_MatcherList_Predicate[] }> {}
+export interface Matcher_MatcherList_Predicate_SinglePredicate extends Fields<{ input: XdsCoreTypedExtensionConfig; value_match: StringMatcher; custom_match: XdsCoreTypedExtensionConfig }> {}
+export interface Matcher_MatcherTree extends Fields<{ input: XdsCoreTypedExtensionConfig; exact_match_map: Matcher_MatcherTree_MatchMap; prefix_match_map: Matcher_MatcherTree_MatchMap; custom_match: XdsCoreTypedExtensionConfig }> {}
+export interface Matcher_MatcherTree_MatchMap extends Fields<{ map: MapOf<Matcher_OnMatch> }> {}
+export interface Matcher_OnMatch extends Fields<{ matcher: Matcher; action: XdsCoreTypedExtensionConfig; keep_matching: boolean }> {}
+export interface RegexMatcher extends Fields<{ google_re2: RegexMatcher_GoogleRE2; regex: string }> {}
+export interface RegexMatcher_GoogleRE2 extends MapOf<never> {}
+export interface StringMatcher extends Fields<{ exact: string; prefix: string; suffix: string; safe_regex: RegexMatcher; ignore_case: boolean; contains: string; custom: XdsCoreTypedExtensionConfig }> {}
+export interface TypedStruct extends Fields<{ type_url: string; value: Readonly<Record<string, unknown>> }> {}
 export interface Messages {
   'envoy.config.bootstrap.v3.Bootstrap': Bootstrap;
   'envoy.config.cluster.v3.Cluster': Cluster;

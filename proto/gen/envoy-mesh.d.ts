@@ -3,32 +3,23 @@ import type { Init, Writer } from './runtime.js';
 
 export namespace envoy {
   namespace extract {
-    /**
-     * envoy.service.discovery.v3
-     */
     class DeltaDiscoveryRequest {
       constructor(properties?: Init<DeltaDiscoveryRequest>);
       node: Uint8Array;
       resource_names_subscribe: string[];
       resource_names_unsubscribe: string[];
+      initial_resource_versions: envoy.extract.InitialResourceVersionsEntry[];
       response_nonce: string;
-      initial_resource_versions: envoy.extract.ResourceVersion[];
       error_detail: envoy.extract.Status | null;
       static encode(message: Init<DeltaDiscoveryRequest>, writer?: Writer): Writer;
       static decode(bytes: Uint8Array, length?: number): DeltaDiscoveryRequest;
     }
-    class ResourceVersion {
-      constructor(properties?: Init<ResourceVersion>);
+    class InitialResourceVersionsEntry {
+      constructor(properties?: Init<InitialResourceVersionsEntry>);
       key: string;
       value: string;
-      static encode(message: Init<ResourceVersion>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): ResourceVersion;
-    }
-    class Status {
-      constructor(properties?: Init<Status>);
-      message: string;
-      static encode(message: Init<Status>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): Status;
+      static encode(message: Init<InitialResourceVersionsEntry>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): InitialResourceVersionsEntry;
     }
     class Resource {
       constructor(properties?: Init<Resource>);
@@ -39,302 +30,11 @@ export namespace envoy {
       static encode(message: Init<Resource>, writer?: Writer): Writer;
       static decode(bytes: Uint8Array, length?: number): Resource;
     }
-    class Any {
-      constructor(properties?: Init<Any>);
-      type_url: string;
-      value: Uint8Array;
-      static encode(message: Init<Any>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): Any;
-    }
-    /**
-     * envoy.config.core.v3.Node, with the strings of its metadata
-     */
     class Node {
       constructor(properties?: Init<Node>);
-      cluster: string;
       metadata: envoy.extract.Struct | null;
       static encode(message: Init<Node>, writer?: Writer): Writer;
       static decode(bytes: Uint8Array, length?: number): Node;
-    }
-    /**
-     * xds.type.v3, google.protobuf
-     */
-    class TypedStruct {
-      constructor(properties?: Init<TypedStruct>);
-      type_url: string;
-      value: envoy.extract.Struct | null;
-      static encode(message: Init<TypedStruct>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): TypedStruct;
-    }
-    class Struct {
-      constructor(properties?: Init<Struct>);
-      fields: envoy.extract.StructField[];
-      static encode(message: Init<Struct>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): Struct;
-    }
-    class StructField {
-      constructor(properties?: Init<StructField>);
-      key: string;
-      value: envoy.extract.Value | null;
-      static encode(message: Init<StructField>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): StructField;
-    }
-    class Value {
-      constructor(properties?: Init<Value>);
-      number_value: number | null;
-      string_value: string | null;
-      bool_value: boolean | null;
-      struct_value: envoy.extract.Struct | null;
-      list_value: envoy.extract.ListValue | null;
-      /** The member that is set. */
-      readonly kind?: 'number_value' | 'string_value' | 'bool_value' | 'struct_value' | 'list_value';
-      static encode(message: Init<Value>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): Value;
-    }
-    class ListValue {
-      constructor(properties?: Init<ListValue>);
-      values: envoy.extract.Value[];
-      static encode(message: Init<ListValue>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): ListValue;
-    }
-    class StringValue {
-      constructor(properties?: Init<StringValue>);
-      value: string;
-      static encode(message: Init<StringValue>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): StringValue;
-    }
-    class UInt32Value {
-      constructor(properties?: Init<UInt32Value>);
-      value: number;
-      static encode(message: Init<UInt32Value>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): UInt32Value;
-    }
-    /**
-     * envoy.config.cluster.v3, envoy.config.core.v3
-     */
-    class Cluster {
-      constructor(properties?: Init<Cluster>);
-      name: string;
-      type: number;
-      connect_timeout: envoy.extract.Duration | null;
-      per_connection_buffer_limit_bytes: envoy.extract.UInt32Value | null;
-      lb_policy: number;
-      circuit_breakers: envoy.extract.CircuitBreakers | null;
-      cleanup_interval: envoy.extract.Duration | null;
-      upstream_bind_config: envoy.extract.BindConfig | null;
-      transport_socket: envoy.extract.TransportSocket | null;
-      alt_stat_name: string;
-      upstream_connection_options: envoy.extract.UpstreamConnectionOptions | null;
-      typed_extension_protocol_options: envoy.extract.ProtocolOptionsEntry[];
-      static encode(message: Init<Cluster>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): Cluster;
-    }
-    class ProtocolOptionsEntry {
-      constructor(properties?: Init<ProtocolOptionsEntry>);
-      key: string;
-      value: envoy.extract.Any | null;
-      static encode(message: Init<ProtocolOptionsEntry>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): ProtocolOptionsEntry;
-    }
-    class CircuitBreakers {
-      constructor(properties?: Init<CircuitBreakers>);
-      thresholds: envoy.extract.Thresholds[];
-      static encode(message: Init<CircuitBreakers>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): CircuitBreakers;
-    }
-    class Thresholds {
-      constructor(properties?: Init<Thresholds>);
-      max_connections: envoy.extract.UInt32Value | null;
-      max_pending_requests: envoy.extract.UInt32Value | null;
-      max_requests: envoy.extract.UInt32Value | null;
-      max_retries: envoy.extract.UInt32Value | null;
-      static encode(message: Init<Thresholds>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): Thresholds;
-    }
-    class BindConfig {
-      constructor(properties?: Init<BindConfig>);
-      source_address: envoy.extract.SocketAddress | null;
-      socket_options: envoy.extract.SocketOption[];
-      static encode(message: Init<BindConfig>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): BindConfig;
-    }
-    class SocketOption {
-      constructor(properties?: Init<SocketOption>);
-      level: number;
-      name: number;
-      int_value: number;
-      static encode(message: Init<SocketOption>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): SocketOption;
-    }
-    class TransportSocket {
-      constructor(properties?: Init<TransportSocket>);
-      name: string;
-      typed_config: envoy.extract.Any | null;
-      static encode(message: Init<TransportSocket>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): TransportSocket;
-    }
-    class UpstreamConnectionOptions {
-      constructor(properties?: Init<UpstreamConnectionOptions>);
-      tcp_keepalive: envoy.extract.TcpKeepalive | null;
-      static encode(message: Init<UpstreamConnectionOptions>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): UpstreamConnectionOptions;
-    }
-    class TcpKeepalive {
-      constructor(properties?: Init<TcpKeepalive>);
-      keepalive_probes: envoy.extract.UInt32Value | null;
-      keepalive_time: envoy.extract.UInt32Value | null;
-      keepalive_interval: envoy.extract.UInt32Value | null;
-      static encode(message: Init<TcpKeepalive>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): TcpKeepalive;
-    }
-    class TypedExtensionConfig {
-      constructor(properties?: Init<TypedExtensionConfig>);
-      name: string;
-      typed_config: envoy.extract.Any | null;
-      static encode(message: Init<TypedExtensionConfig>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): TypedExtensionConfig;
-    }
-    /**
-     * xds.type.matcher.v3
-     */
-    class Matcher {
-      constructor(properties?: Init<Matcher>);
-      matcher_list: envoy.extract.MatcherList | null;
-      matcher_tree: envoy.extract.MatcherTree | null;
-      on_no_match: envoy.extract.OnMatch | null;
-      static encode(message: Init<Matcher>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): Matcher;
-    }
-    class MatcherList {
-      constructor(properties?: Init<MatcherList>);
-      matchers: envoy.extract.FieldMatcher[];
-      static encode(message: Init<MatcherList>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): MatcherList;
-    }
-    class FieldMatcher {
-      constructor(properties?: Init<FieldMatcher>);
-      predicate: envoy.extract.Predicate | null;
-      on_match: envoy.extract.OnMatch | null;
-      static encode(message: Init<FieldMatcher>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): FieldMatcher;
-    }
-    class Predicate {
-      constructor(properties?: Init<Predicate>);
-      single_predicate: envoy.extract.SinglePredicate | null;
-      and_matcher: envoy.extract.PredicateList | null;
-      static encode(message: Init<Predicate>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): Predicate;
-    }
-    class PredicateList {
-      constructor(properties?: Init<PredicateList>);
-      predicate: envoy.extract.Predicate[];
-      static encode(message: Init<PredicateList>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): PredicateList;
-    }
-    class SinglePredicate {
-      constructor(properties?: Init<SinglePredicate>);
-      input: envoy.extract.TypedExtensionConfig | null;
-      value_match: envoy.extract.StringMatcher | null;
-      custom_match: envoy.extract.TypedExtensionConfig | null;
-      static encode(message: Init<SinglePredicate>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): SinglePredicate;
-    }
-    class StringMatcher {
-      constructor(properties?: Init<StringMatcher>);
-      safe_regex: envoy.extract.RegexMatcher | null;
-      static encode(message: Init<StringMatcher>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): StringMatcher;
-    }
-    class RegexMatcher {
-      constructor(properties?: Init<RegexMatcher>);
-      google_re2: envoy.extract.GoogleRE2 | null;
-      regex: string;
-      static encode(message: Init<RegexMatcher>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): RegexMatcher;
-    }
-    class GoogleRE2 {
-      constructor(properties?: Init<GoogleRE2>);
-      static encode(message: Init<GoogleRE2>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): GoogleRE2;
-    }
-    class MatcherTree {
-      constructor(properties?: Init<MatcherTree>);
-      input: envoy.extract.TypedExtensionConfig | null;
-      prefix_match_map: envoy.extract.MatchMap | null;
-      static encode(message: Init<MatcherTree>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): MatcherTree;
-    }
-    class MatchMap {
-      constructor(properties?: Init<MatchMap>);
-      map: Record<string, envoy.extract.OnMatch>;
-      static encode(message: Init<MatchMap>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): MatchMap;
-    }
-    class OnMatch {
-      constructor(properties?: Init<OnMatch>);
-      matcher: envoy.extract.Matcher | null;
-      action: envoy.extract.TypedExtensionConfig | null;
-      static encode(message: Init<OnMatch>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): OnMatch;
-    }
-    /**
-     * envoy.config.accesslog.v3
-     */
-    class AccessLog {
-      constructor(properties?: Init<AccessLog>);
-      name: string;
-      filter: envoy.extract.AccessLogFilter | null;
-      typed_config: envoy.extract.Any | null;
-      static encode(message: Init<AccessLog>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): AccessLog;
-    }
-    class AccessLogFilter {
-      constructor(properties?: Init<AccessLogFilter>);
-      response_flag_filter: envoy.extract.ResponseFlagFilter | null;
-      static encode(message: Init<AccessLogFilter>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): AccessLogFilter;
-    }
-    class ResponseFlagFilter {
-      constructor(properties?: Init<ResponseFlagFilter>);
-      flags: string[];
-      static encode(message: Init<ResponseFlagFilter>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): ResponseFlagFilter;
-    }
-    /**
-     * envoy.config.listener.v3, envoy.config.core.v3
-     */
-    class Listener {
-      constructor(properties?: Init<Listener>);
-      name: string;
-      address: envoy.extract.Address | null;
-      filter_chains: envoy.extract.FilterChain[];
-      per_connection_buffer_limit_bytes: envoy.extract.UInt32Value | null;
-      listener_filters: envoy.extract.ListenerFilter[];
-      access_log: envoy.extract.AccessLog[];
-      bind_to_port: envoy.extract.BoolValue | null;
-      internal_listener: envoy.extract.InternalListenerConfig | null;
-      stat_prefix: string;
-      filter_chain_matcher: envoy.extract.Matcher | null;
-      static encode(message: Init<Listener>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): Listener;
-    }
-    class InternalListenerConfig {
-      constructor(properties?: Init<InternalListenerConfig>);
-      static encode(message: Init<InternalListenerConfig>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): InternalListenerConfig;
-    }
-    class ListenerFilter {
-      constructor(properties?: Init<ListenerFilter>);
-      name: string;
-      typed_config: envoy.extract.Any | null;
-      static encode(message: Init<ListenerFilter>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): ListenerFilter;
-    }
-    class BoolValue {
-      constructor(properties?: Init<BoolValue>);
-      value: boolean;
-      static encode(message: Init<BoolValue>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): BoolValue;
     }
     class Address {
       constructor(properties?: Init<Address>);
@@ -346,121 +46,9 @@ export namespace envoy {
       constructor(properties?: Init<SocketAddress>);
       address: string;
       port_value: number | null;
-      /** The member that is set. */
-      readonly port_specifier?: 'port_value';
       static encode(message: Init<SocketAddress>, writer?: Writer): Writer;
       static decode(bytes: Uint8Array, length?: number): SocketAddress;
     }
-    class FilterChain {
-      constructor(properties?: Init<FilterChain>);
-      filters: envoy.extract.Filter[];
-      name: string;
-      static encode(message: Init<FilterChain>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): FilterChain;
-    }
-    class Filter {
-      constructor(properties?: Init<Filter>);
-      name: string;
-      typed_config: envoy.extract.Any | null;
-      config_discovery: envoy.extract.ExtensionConfigSource | null;
-      static encode(message: Init<Filter>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): Filter;
-    }
-    class ExtensionConfigSource {
-      constructor(properties?: Init<ExtensionConfigSource>);
-      config_source: envoy.extract.ConfigSource | null;
-      type_urls: string[];
-      static encode(message: Init<ExtensionConfigSource>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): ExtensionConfigSource;
-    }
-    class ConfigSource {
-      constructor(properties?: Init<ConfigSource>);
-      api_config_source: envoy.extract.ApiConfigSource | null;
-      initial_fetch_timeout: envoy.extract.Duration | null;
-      static encode(message: Init<ConfigSource>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): ConfigSource;
-    }
-    class ApiConfigSource {
-      constructor(properties?: Init<ApiConfigSource>);
-      api_type: number;
-      grpc_services: envoy.extract.GrpcService[];
-      set_node_on_first_message_only: boolean;
-      static encode(message: Init<ApiConfigSource>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): ApiConfigSource;
-    }
-    class GrpcService {
-      constructor(properties?: Init<GrpcService>);
-      envoy_grpc: envoy.extract.EnvoyGrpc | null;
-      static encode(message: Init<GrpcService>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): GrpcService;
-    }
-    class EnvoyGrpc {
-      constructor(properties?: Init<EnvoyGrpc>);
-      cluster_name: string;
-      retry_policy: envoy.extract.RetryPolicy | null;
-      static encode(message: Init<EnvoyGrpc>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): EnvoyGrpc;
-    }
-    class RetryPolicy {
-      constructor(properties?: Init<RetryPolicy>);
-      retry_back_off: envoy.extract.BackoffStrategy | null;
-      static encode(message: Init<RetryPolicy>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): RetryPolicy;
-    }
-    class BackoffStrategy {
-      constructor(properties?: Init<BackoffStrategy>);
-      base_interval: envoy.extract.Duration | null;
-      max_interval: envoy.extract.Duration | null;
-      static encode(message: Init<BackoffStrategy>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): BackoffStrategy;
-    }
-    /**
-     * envoy.extensions.filters.network
-     */
-    class TcpProxy {
-      constructor(properties?: Init<TcpProxy>);
-      stat_prefix: string;
-      cluster: string;
-      idle_timeout: envoy.extract.Duration | null;
-      static encode(message: Init<TcpProxy>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): TcpProxy;
-    }
-    class Duration {
-      constructor(properties?: Init<Duration>);
-      seconds: number;
-      nanos: number;
-      static encode(message: Init<Duration>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): Duration;
-    }
-    class SetFilterState {
-      constructor(properties?: Init<SetFilterState>);
-      on_new_connection: envoy.extract.FilterStateValue[];
-      static encode(message: Init<SetFilterState>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): SetFilterState;
-    }
-    class FilterStateValue {
-      constructor(properties?: Init<FilterStateValue>);
-      object_key: string;
-      format_string: envoy.extract.SubstitutionFormatString | null;
-      shared_with_upstream: number;
-      static encode(message: Init<FilterStateValue>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): FilterStateValue;
-    }
-    class SubstitutionFormatString {
-      constructor(properties?: Init<SubstitutionFormatString>);
-      text_format_source: envoy.extract.DataSource | null;
-      static encode(message: Init<SubstitutionFormatString>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): SubstitutionFormatString;
-    }
-    class DataSource {
-      constructor(properties?: Init<DataSource>);
-      inline_string: string;
-      static encode(message: Init<DataSource>, writer?: Writer): Writer;
-      static decode(bytes: Uint8Array, length?: number): DataSource;
-    }
-    /**
-     * envoy.service.accesslog.v3, envoy.data.accesslog.v3
-     */
     class StreamAccessLogsMessage {
       constructor(properties?: Init<StreamAccessLogsMessage>);
       identifier: envoy.extract.Identifier | null;
@@ -496,10 +84,29 @@ export namespace envoy {
       upstream_transport_failure_reason: string;
       custom_tags: Record<string, string>;
       downstream_transport_failure_reason: string;
-      access_log_type: number;
+      access_log_type: envoy.extract.AccessLogType;
       static encode(message: Init<AccessLogCommon>, writer?: Writer): Writer;
       static decode(bytes: Uint8Array, length?: number): AccessLogCommon;
     }
+    type AccessLogType = number;
+    const AccessLogType: {
+      readonly NotSet: 0;
+      readonly TcpUpstreamConnected: 1;
+      readonly TcpPeriodic: 2;
+      readonly TcpConnectionStart: 14;
+      readonly TcpConnectionEnd: 3;
+      readonly DownstreamStart: 4;
+      readonly DownstreamPeriodic: 5;
+      readonly DownstreamEnd: 6;
+      readonly UpstreamPoolReady: 7;
+      readonly UpstreamPeriodic: 8;
+      readonly UpstreamEnd: 9;
+      readonly DownstreamTunnelSuccessfullyEstablished: 10;
+      readonly UdpTunnelUpstreamConnected: 11;
+      readonly UdpPeriodic: 12;
+      readonly UdpSessionEnd: 13;
+      readonly [value: number]: string | undefined;
+    };
     class TLSProperties {
       constructor(properties?: Init<TLSProperties>);
       local_certificate_properties: envoy.extract.CertificateProperties | null;
@@ -515,7 +122,7 @@ export namespace envoy {
     }
     class SubjectAltName {
       constructor(properties?: Init<SubjectAltName>);
-      uri: string;
+      uri: string | null;
       static encode(message: Init<SubjectAltName>, writer?: Writer): Writer;
       static decode(bytes: Uint8Array, length?: number): SubjectAltName;
     }
@@ -525,6 +132,44 @@ export namespace envoy {
       no_route_found: boolean;
       static encode(message: Init<ResponseFlags>, writer?: Writer): Writer;
       static decode(bytes: Uint8Array, length?: number): ResponseFlags;
+    }
+    class Any {
+      constructor(properties?: Init<Any>);
+      type_url: string;
+      value: Uint8Array;
+      static encode(message: Init<Any>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): Any;
+    }
+    class Duration {
+      constructor(properties?: Init<Duration>);
+      seconds: number;
+      static encode(message: Init<Duration>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): Duration;
+    }
+    class Struct {
+      constructor(properties?: Init<Struct>);
+      fields: envoy.extract.FieldsEntry[];
+      static encode(message: Init<Struct>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): Struct;
+    }
+    class FieldsEntry {
+      constructor(properties?: Init<FieldsEntry>);
+      key: string;
+      value: envoy.extract.Value | null;
+      static encode(message: Init<FieldsEntry>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): FieldsEntry;
+    }
+    class Value {
+      constructor(properties?: Init<Value>);
+      string_value: string | null;
+      static encode(message: Init<Value>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): Value;
+    }
+    class Status {
+      constructor(properties?: Init<Status>);
+      message: string;
+      static encode(message: Init<Status>, writer?: Writer): Writer;
+      static decode(bytes: Uint8Array, length?: number): Status;
     }
   }
 }

@@ -104,7 +104,9 @@ function declaration(name: string): string {
     return `${field.name}: ${field.isRepeated ? `readonly ${type}[]` : type}`;
   });
   const message = fields.length === 0 ? 'MapOf<never>' : `Fields<{ ${fields.join('; ')} }>`;
-  return `export type ${typeName(name)} = ${values?.join(' | ') ?? message};`;
+  if (values) return `export type ${typeName(name)} = ${values.join(' | ')};`;
+  // An interface keeps its name in the compiler's errors.
+  return `export interface ${typeName(name)} extends ${message} {}`;
 }
 
 function jsonTypeOf(type: string): string {

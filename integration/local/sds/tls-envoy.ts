@@ -1,4 +1,15 @@
-import { typedConfig, socketAddress, type EnvoyMessage } from '../../../envoy/messages.ts';
+import { typedConfig, socketAddress } from '../../../envoy/messages.ts';
+import type {
+  Bootstrap,
+  Cluster,
+  CommonTlsContext,
+  Any,
+  ConfigSource,
+  CoreRetryPolicy,
+  Listener,
+  SdsSecretConfig,
+  SubjectAltNameMatcher,
+} from '../../../proto/gen/envoy-config.js';
 import { envoyBinary } from '../../../testkit/envoy/envoy-binary.ts';
 import { startEnvoyWith, type RunningEnvoy } from '../../harness/envoy.ts';
 import { freePort } from '../../../testkit/network/free-port.ts';
@@ -54,14 +65,14 @@ export async function startTlsEnvoy(
   return { ...(await startEnvoyWith(workspace, binary, name, text, adminPort)), ports };
 }
 
-function clusterDiscovery(path: string | undefined): EnvoyMessage {
+function clusterDiscovery(path: string | undefined): Bootstrap {
   if (path === undefined) return {};
-  const source = { resource_api_version: 'V3', path_config_source: { path } };
+  const source: ConfigSource = { resource_api_version: 'V3', path_config_source: { path } };
   return { dynamic_resources: { cds_config: source } };
 }
 
 /** Returns an SDS secret config as Istio writes it: the Node only once, and no timeout. */
-function sdsSecret(name: string, apiType: ApiType): EnvoyMessage {
+function sdsSecret(name: string, apiType: ApiType): SdsSecretConfig {
   return {
     name,
     sds_config: {
@@ -80,11 +91,13 @@ function sdsSecret(name: string, apiType: ApiType): EnvoyMessage {
 }
 
 /** Envoy's default backoff grows to 30 s, which is too slow for a test. */
-const quickRetries = { retry_back_off: { base_interval: '0.2s', max_interval: '1s' } };
+const quickRetries: CoreRetryPolicy = {
+  retry_back_off: { base_interval: '0.2s', max_interval: '1s' },
+};
 const sdsClusterName = 'agent';
 const tlsPackage = 'envoy.extensions.transport_sockets.tls.v3';
 
-function sdsCluster(path: string): EnvoyMessage {
+function sdsCluster(path: string): Cluster {
   const http2 = 'envoy.extensions.upstreams.http.v3.HttpProtocolOptions';
   return {
     name: sdsClusterName,
@@ -100,7 +113,7 @@ function sdsCluster(path: string): EnvoyMessage {
   };
 }
 
-function listener(options: ListenerOptions, port: number, apiType: ApiType): EnvoyMessage {
+function listener(options: ListenerOptions, port: number, apiType: ApiType): Listener {
   return {
     name: `listener_${port}`,
     address: socketAddress('127.0.0.1', port),
@@ -122,7 +135,7 @@ function listener(options: ListenerOptions, port: number, apiType: ApiType): Env
 }
 
 /** The TLS context of a listener or cluster. */
-export function commonTls(options: ListenerOptions, apiType: ApiType): EnvoyMessage {
+export function commonTls(options: ListenerOptions, apiType: ApiType): CommonTlsContext {
   const { certificate = 'default', bundle = 'ROOTCA', context = 'combined' } = options;
   const roots = { validation_context_sds_secret_config: sdsSecret(bundle, apiType) };
   return {
@@ -140,11 +153,11 @@ export function commonTls(options: ListenerOptions, apiType: ApiType): EnvoyMess
   };
 }
 
-function uriMatcher(uri: string): EnvoyMessage {
+function uriMatcher(uri: string): SubjectAltNameMatcher {
   return { san_type: 'URI', matcher: uri.endsWith('/') ? { prefix: uri } : { exact: uri } };
 }
 
-function answer200(port: number): EnvoyMessage {
+function answer200(port: number): Any {
   const manager =
     'envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager';
   return typedConfig(manager, {

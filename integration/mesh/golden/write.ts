@@ -3,6 +3,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Document, visit } from 'yaml';
+import { encodeMessage } from '../../../envoy/encode-message.ts';
 import { findRecord } from '../../../mesh/webhook/pod-spec.ts';
 import {
   bootstrapOf,
@@ -31,6 +32,8 @@ for (const [name, golden] of Object.entries(goldenPods)) {
 
 function contentOf(golden: GoldenPod): unknown {
   const { pod, variables } = golden;
+  // Throws for a field that Envoy does not have.
+  encodeMessage('envoy.config.bootstrap.v3.Bootstrap', bootstrapOf(pod));
   const text = JSON.stringify({
     arguments: envoyArgumentsOf(pod).slice(0, -1).join(' '),
     bootstrap: bootstrapOf(pod),

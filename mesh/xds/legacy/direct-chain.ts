@@ -1,4 +1,4 @@
-import { envoy } from '../../../proto/gen/envoy-mesh.js';
+import { encodeMessage } from '../../../envoy/encode-message.ts';
 import { anyIdentity } from '../../policy/grants.ts';
 import type { DeltaSource } from '../delta-stream.ts';
 import type { InboundSession } from '../inbound-session.ts';
@@ -21,7 +21,7 @@ export function legacyDirectChain(inbound: InboundSession): DeltaSource {
       const isKept = held.get(name) === toApplication && !inbound.hasClosed(anyIdentity);
       const chain = {
         version: isKept ? toApplication : 'empty',
-        encode: () => envoy.extract.FilterChain.encode({ name }).finish(),
+        encode: () => encodeMessage('envoy.config.listener.v3.FilterChain', { name }),
       };
       return { resources: new Map([[name, chain]]) };
     },

@@ -1,7 +1,11 @@
 import { hash } from 'node:crypto';
+import { encodeMessage } from '../../../envoy/encode-message.ts';
+import { socketAddress } from '../../../envoy/messages.ts';
+import { setState, tcpProxy } from '../../sidecar/parts.ts';
 import { sidecar } from '../../sidecar/sidecar.ts';
 import { destinationKey, type Destination } from '../../destinations/table.ts';
 import { envoy } from '../../../proto/gen/envoy-mesh.js';
+import type { Listener } from '../../../proto/gen/envoy-config.js';
 import { typeUrls } from '../resources.ts';
 
 export interface EncodedListener {
@@ -10,9 +14,8 @@ export interface EncodedListener {
   readonly resource: Uint8Array;
 }
 
-const { Listener, Resource, SetFilterState, TcpProxy } = envoy.extract;
+const { Resource } = envoy.extract;
 const encoded = new WeakMap<Destination, EncodedListener>();
-const sharedOnce = 1;
 
 /**
  * Returns the listener of a destination, encoded once for all Envoys. It is never bound: the outbound listener
@@ -27,32 +30,26 @@ export function listenerOf(destination: Destination): EncodedListener {
 
 function encode({ address, port, spiffe_ids: ids }: Destination): EncodedListener {
   const name = destinationKey(address, port);
-  const expectPeers = SetFilterState.encode({
-    on_new_connection: [
-      {
-        object_key: 'envoy.network.upstream_subject_alt_names',
-        // With an empty list Envoy would accept the whole trust domain.
-        format_string: { text_format_source: { inline_string: ids.join(',') || 'nobody' } },
-        shared_with_upstream: sharedOnce,
-      },
-    ],
-  });
-  const proxy = TcpProxy.encode({
-    stat_prefix: 'out_mesh',
-    cluster: sidecar.clusters.mesh,
-    idle_timeout: {},
-  });
+  const expectPeers = setState([
+    {
+      object_key: 'envoy.network.upstream_subject_alt_names',
+      // With an empty list Envoy would accept the whole trust domain.
+      format_string: { text_format_source: { inline_string: ids.join(',') || 'nobody' } },
+      shared_with_upstream: 'ONCE',
+    },
+  ]);
   const filters = [
-    filter('set_filter_state', 'Config', expectPeers.finish()),
-    filter('tcp_proxy', 'TcpProxy', proxy.finish()),
+    { ...expectPeers, name: 'set_filter_state' },
+    { ...tcpProxy(sidecar.clusters.mesh, 'out_mesh'), name: 'tcp_proxy' },
   ];
-  const value = Listener.encode({
+  const listener: Listener = {
     name,
-    address: { socket_address: { address, port_value: port } },
-    bind_to_port: {},
+    address: socketAddress(address, port),
+    bind_to_port: false,
     stat_prefix: 'out_mesh',
     filter_chains: [{ filters }],
-  }).finish();
+  };
+  const value = encodeMessage('envoy.config.listener.v3.Listener', listener, 'binary');
   const version = hash('sha256', value, 'base64url').slice(0, 12);
   const resource = Resource.encode({
     name,
@@ -61,9 +58,4 @@ function encode({ address, port, spiffe_ids: ids }: Destination): EncodedListene
   });
   // A copy, because a slice would keep its whole pool alive.
   return { version, resource: new Uint8Array(resource.finish()) };
-}
-
-function filter(name: string, message: string, value: Uint8Array) {
-  const type = `type.googleapis.com/envoy.extensions.filters.network.${name}.v3.${message}`;
-  return { name, typed_config: { type_url: type, value } };
 }
