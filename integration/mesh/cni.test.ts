@@ -153,7 +153,7 @@ test('the plugin exempts only the probe ports that a pod names, and all of them 
 
 test('sigil-redirect falls back to the basic rules with a warning when the kernel refuses the full ones', () => {
   const nft = join(folder, 'old-nft');
-  writeFileSync(nft, '#!/bin/sh\ncase $1 in *socket*) exit 1 ;; esac\nexec nft "$1"\n', {
+  writeFileSync(nft, '#!/bin/sh\ncase $* in *socket*) exit 1 ;; esac\nexec nft "$@"\n', {
     mode: 0o755,
   });
   const env = { ...process.env, SIGIL_NFT: nft, SIGIL_PLAINTEXT_PORTS: '3306' };

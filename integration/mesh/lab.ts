@@ -209,7 +209,7 @@ export class Lab {
       ) ?? [];
     if (options.kernelLacks) {
       const nft = join(this.#folder, `nft-without-${options.kernelLacks}`);
-      const script = `#!/bin/sh\ncase $1 in *'${missingRules[options.kernelLacks]}'*) exit 1 ;; esac\nexec nft "$1"\n`;
+      const script = `#!/bin/sh\ncase $* in *'${missingRules[options.kernelLacks]}'*) exit 1 ;; esac\nexec nft "$@"\n`;
       writeFileSync(nft, script, { mode: 0o755 });
       variables.push(`SIGIL_NFT=${nft}`);
     }

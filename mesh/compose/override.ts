@@ -5,6 +5,7 @@
 import { Scalar, stringify } from 'yaml';
 import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { sidecar } from '../sidecar/sidecar.ts';
+import { checkArgumentSizes } from '../webhook/argument-sizes.ts';
 import { sidecarOf } from '../workload/workload-sidecar.ts';
 import {
   agentIdOf,
@@ -179,6 +180,7 @@ function podOf(replica: Replica, project: ComposeProject, options: OverrideOptio
   const { apis = {} } = project.settings;
   const settings = { trustDomain, version, hasIpv6, ...(usesApis(workload) && { apis, spiffeId }) };
   const { envoyArguments, redirect } = sidecarOf(workload, settings);
+  checkArgumentSizes(envoyArguments);
   const profiles = options.isForTeardown ? undefined : service.profiles;
   const common = { ...confined, read_only: true, profiles };
   return {

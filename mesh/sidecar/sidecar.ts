@@ -52,7 +52,7 @@ export const sidecar = {
     openRequest: 'open_request',
     rejectedRequest: 'rejected_request',
   },
-  /** Each HTTP port adds about 10 kB to a pod. */
+  /** Each HTTP port has filter chains of its own in the sidecar. */
   maxHttpPorts: 8,
   /** Marks a sidecar's mTLS. Operating systems start at 64, 128 or 255, and routers only decrement it. */
   hopLimit: 192,

@@ -1,5 +1,6 @@
 // This folder puts a virtual machine into the mesh. systemd runs an agent, the sidecar that a pod would get, and the rules. The rules
 // have a unit of their own, so that they outlast the sidecar. While the sidecar is down, the workload's ports are therefore closed.
+import { parse } from 'yaml';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { sidecar } from '../sidecar/sidecar.ts';
 import { socketFolder } from '../webhook/containers.ts';
@@ -51,6 +52,7 @@ export function machineFiles(machine: Machine): Record<keyof typeof paths, strin
   const { envoyArguments } = sidecarOf(machine.workload, machine);
   const at = envoyArguments.indexOf('--config-yaml');
   const envoy = envoyArguments.toSpliced(at, 2, '--config-path', paths.bootstrap);
+  const bootstrap = JSON.stringify(parse(envoyArguments[at + 1] ?? '', { maxAliasCount: -1 }));
   const setRules = commandLine(redirectCommand(machine, ['/bin/sh', paths.redirect]));
   return {
     agent: `${header}[Unit]
@@ -96,7 +98,7 @@ ExecStop=${commandLine(removeRules)}
 [Install]
 WantedBy=multi-user.target nftables.service
 `,
-    bootstrap: `${envoyArguments[at + 1]?.replace(`"${socketFolder}/api.sock"`, () => JSON.stringify(machine.socketPath))}\n`,
+    bootstrap: `${bootstrap.replace(`"${socketFolder}/api.sock"`, () => JSON.stringify(machine.socketPath))}\n`,
     redirect: machine.redirectScript,
   };
 }

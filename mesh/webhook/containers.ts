@@ -1,3 +1,4 @@
+import { compactYaml } from '../sidecar/compact-yaml.ts';
 import { sidecar } from '../sidecar/sidecar.ts';
 import { sidecarBootstrap, type SidecarOptions } from '../sidecar/sidecar-bootstrap.ts';
 import { drainPath } from '../sidecar/status-listeners.ts';
@@ -48,7 +49,7 @@ export function proxyContainer(
   resources: object,
 ): Container {
   // Kubernetes expands $(NAME) in arguments. Escape every $, then insert ours at a placeholder with a space, which no path contains.
-  const bootstrap = JSON.stringify(sidecarBootstrap({ ...envoy, podAddress: 'pod address' }))
+  const bootstrap = compactYaml(sidecarBootstrap({ ...envoy, podAddress: 'pod address' }))
     .replaceAll('$', () => '$$')
     .replaceAll('pod address', '$(POD_IP)');
   const probe = { httpGet: { path: '/ready', port: sidecar.ports.rulesCheck }, timeoutSeconds: 3 };

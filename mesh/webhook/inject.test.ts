@@ -4,6 +4,7 @@ import type { Labels } from '../../common/kube/kube-object.ts';
 import { KubeApiError } from '../../common/kube/kube-client.ts';
 import { silentLogger } from '../../common/log/logger.ts';
 import { idOf, injected, injectionSettings as settings } from '../../testkit/mesh/mesh.ts';
+import { bootstrapOf } from '../../testkit/mesh/sidecar-programs.ts';
 import { findRecord, type PodObject } from './pod-spec.ts';
 import { inject } from './inject.ts';
 import { findOldNode, type Taint } from './old-nodes.ts';
@@ -319,7 +320,7 @@ test('inject routes a gRPC probe with TLS to the sidecar in plaintext, and on to
   const pod = injected(given, 'strict');
   assert.deepEqual(pod.spec?.containers?.[0]?.['readinessProbe'], { grpc: { port: 15022 } });
   assert.match(
-    String(pod.spec.initContainers?.[1]?.['args']),
+    JSON.stringify(bootstrapOf(pod)),
     /"name":"door_0".*UpstreamTlsContext/,
   );
   assert.deepEqual(injected(pod, 'strict'), pod);
@@ -441,7 +442,7 @@ test('inject serves gRPC probes of 18 ports, as release 0.2 did, on ports that t
     [15036, 15002, 15003, 15004].map((port) => ({ grpc: { port } })),
   );
   assert.match(JSON.stringify(pod.spec.initContainers?.[0]), /"in=15002,15003,15004"/);
-  assert.match(String(pod.spec.initContainers?.[1]?.['args']), /"name":"door_17".{0,80}15004/);
+  assert.match(JSON.stringify(bootstrapOf(pod)), /"name":"door_17".{0,80}15004/);
   assert.deepEqual(injected(pod, 'strict'), pod);
   const fewer = injected(podOf({ containers: containers.slice(0, 15) }), 'strict');
   assert.doesNotMatch(JSON.stringify(fewer), /15002/);
@@ -450,7 +451,7 @@ test('inject serves gRPC probes of 18 ports, as release 0.2 did, on ports that t
 test("inject turns off Envoy's timeouts for an HTTP hook, which may take the whole grace period", () => {
   const lifecycle = { preStop: { httpGet: { port: 8080, path: '/drain' } } };
   const pod = injected(podOf({ containers: [{ name: 'app', lifecycle }] }), 'strict');
-  const bootstrap = String(pod.spec?.initContainers?.[1]?.['args']);
+  const bootstrap = JSON.stringify(bootstrapOf(pod));
   assert.match(bootstrap, /"stat_prefix":"status","stream_idle_timeout":"0s"/);
   assert.match(bootstrap, /"prefix_rewrite":"\/drain","timeout":"0s"/);
 });

@@ -11,6 +11,7 @@ import {
   findRestrictiveLevel,
   isSidecarPort,
   meshLabel,
+  recordVariable,
   type Container,
   type PodObject,
   type SidecarRecord,
@@ -23,6 +24,7 @@ import {
   socketFolder,
   socketVolumeName,
 } from './containers.ts';
+import { checkArgumentSizes } from './argument-sizes.ts';
 import { chooseApis, type Apis } from './outside-apis.ts';
 import { ProbeRewriter } from './probe-rewriter.ts';
 import { sidecarResources, type ResourceRules } from './sidecar-resources.ts';
@@ -162,11 +164,15 @@ function injectSidecar(
     context.isSelectedByPolicy === true,
   );
   const resources = sidecarResources(pod, options, context);
+  const proxy = proxyContainer(settings.proxyImage, envoy, record, envoyArguments, resources);
+  // A machine reads the bootstrap from a file, and Compose checks it where it writes the command.
+  if (settings.isOutsideKubernetes !== true)
+    checkArgumentSizes([...(proxy['args'] as string[]), `${recordVariable}=${JSON.stringify(record)}`]);
   const added = [
     ...(record.rules === 'init'
       ? [redirectContainer(settings.redirectImage, redirect, resources)]
       : []),
-    proxyContainer(settings.proxyImage, envoy, record, envoyArguments, resources),
+    proxy,
   ].map((container) => {
     // A LimitRange, AlwaysPullImages or a webhook for image mirrors may have changed these since our first pass.
     const isSecondPass =

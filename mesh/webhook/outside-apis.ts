@@ -1,4 +1,5 @@
 /** Matches the annotation `sigil/apis` of a pod with the outside APIs that an administrator has configured. */
+import { X509Certificate } from 'node:crypto';
 import { z } from 'zod';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { matchesIdPattern } from '../../common/spiffe/id-pattern.ts';
@@ -57,9 +58,19 @@ export function chooseApis(
       refuse(
         `gives ${name} the port ${port}, which the application, the sidecar or another API has; choose another`,
       );
+    if (api.ca !== undefined && !areCertificates(api.ca))
+      refuse(`names the API ${name}, whose ca has a malformed certificate, with which Envoy cannot start; an administrator must correct it`);
     taken.add(port);
     return { ...api, name, port };
   });
+}
+
+function areCertificates(pem: string): boolean {
+  try {
+    return (pem.match(/^-----BEGIN CERTIFICATE-----[^-]*.*/gm) ?? ['']).every((one) => new X509Certificate(one).raw.length > 0);
+  } catch {
+    return false;
+  }
 }
 
 function refuse(problem: string): never {
