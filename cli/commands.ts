@@ -22,7 +22,8 @@ export async function runSigil(argv: readonly string[], io: CliIo): Promise<numb
 
 export async function loadCommands(): Promise<{ commands: readonly Command[]; guide: Guide }> {
   const { serverCommands } = await import('./server-commands.ts');
-  const own = serverCommands(version);
+  const { sidecarCommand } = await import('./sidecar/sidecar-command.ts');
+  const own = [...serverCommands(version), sidecarCommand];
   const commands = [...own, composeCommand([]), composeGenerate];
   const guide = {
     sections: {
@@ -38,6 +39,7 @@ export async function loadCommands(): Promise<{ commands: readonly Command[]; gu
     examples: {
       ...meshEntries(serverGuide.examples),
       console: '',
+      sidecar: '-n shop orders-5687875448-2rpxs',
       'k8s check': '--context production',
       compose: 'up --wait',
       'compose generate': '-o compose.sigil.yaml',

@@ -17,17 +17,27 @@ type ServerChoice = FlagValues<typeof serverFlags>;
 
 /** Returns the server of the Compose project in this folder, or else that of the cluster. A flag decides instead. */
 export async function findServer(choice: ServerChoice, io: CliIo): Promise<Server> {
-  const wantsCluster = choice.context + choice.kubeconfig + choice.sigilNamespace !== '';
-  if (wantsCluster) return findCluster(choice, io);
-  return (await findComposeServer(choice.project, io)) ?? findCluster(choice, io);
+  return (await findProject(choice, io)) ?? findCluster(choice, io);
+}
+
+/** Returns the server of the chosen Compose project, or undefined if the choice is a cluster. */
+export async function findProject(choice: ServerChoice, io: CliIo) {
+  if (choice.context + choice.kubeconfig + choice.sigilNamespace === '')
+    return findComposeServer(choice.project, io);
+  refuseProject(choice);
+  return undefined;
 }
 
 export async function findCluster(
   choice: ServerChoice & { readonly mayBeUnready?: boolean },
   io: CliIo,
 ): Promise<Server> {
-  if (choice.project !== '')
-    throw new SpiffeError('USAGE', '-project cannot be used with a command or flag for clusters');
+  refuseProject(choice);
   const { findClusterServer } = await import('./cluster-server.ts');
   return findClusterServer({ ...choice, isBesideCompose: findComposeFolder() !== undefined }, io);
+}
+
+function refuseProject({ project }: ServerChoice): void {
+  if (project !== '')
+    throw new SpiffeError('USAGE', '-project cannot be used with a command or flag for clusters');
 }

@@ -1,4 +1,4 @@
-// `sigil` is the command for a developer's own machine. It implements no command of the mesh: it finds a server in a cluster
+// `sigil` is the command for a developer's own machine. For most commands of the mesh it finds a server in a cluster
 // or in a Compose project, and runs `sigil-server` there. It must load no native code and use no shell, so that it also runs on
 // macOS and Windows.
 import { exitOnBrokenPipe } from '../common/process/broken-pipe.ts';

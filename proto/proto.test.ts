@@ -44,7 +44,7 @@ test('64-bit integers are plain numbers, negative and unset ones too', () => {
 test('all generated modules get protobufjs from the one place that configures it', () => {
   const modules = globSync('gen/*.js', { cwd: folder }).filter(
     // Where it is configured, and what is data only.
-    (file) => !/\/(?:runtime|descriptors)\.js$/.test(file),
+    (file) => !/\/(?:runtime|descriptors|envoy-config)\.js$/.test(file),
   );
   assert.ok(modules.length >= 7);
   for (const file of modules) {

@@ -22,7 +22,10 @@ export function findComposeFolder(folder = resolve()): string | undefined {
  * Returns the server of the named project, or of the one in this folder. Returns undefined if the folder has no meshed project.
  * Throws NOT_FOUND for one that is stopped, so that a command meant for it never reaches a cluster.
  */
-export async function findComposeServer(named: string, io: CliIo): Promise<Server | undefined> {
+export async function findComposeServer(
+  named: string,
+  io: CliIo,
+): Promise<(Server & { readonly project: string }) | undefined> {
   const { env } = io;
   const folder = findComposeFolder();
   if (named === '' && folder === undefined) return undefined;
@@ -51,6 +54,7 @@ export async function findComposeServer(named: string, io: CliIo): Promise<Serve
   for (const warning of staleFileWarnings(server.files.split(',')))
     io.stderr.write(`Warning: ${warning}.\n`);
   return {
+    project: server.project,
     namespace: server.namespace || kubernetesName(server.project),
     async run(words, { input, stdout, stderr }) {
       const child = spawn('docker', ['exec', '-i', server.id, 'sigil-server', ...words], { env });
@@ -90,7 +94,7 @@ async function consoleLink(project: string, env: Environment): Promise<string> {
 }
 
 /** Lists the running containers of a service, in all projects. */
-async function containersOf(service: string, env: Environment) {
+export async function containersOf(service: string, env: Environment) {
   const label = (name: string) => `(.Label "${name}")`;
   const fields = {
     id: '.ID',

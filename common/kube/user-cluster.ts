@@ -3,10 +3,9 @@ import { Exec } from '@kubernetes/client-node/dist/exec.js';
 import { WebSocketHandler } from '@kubernetes/client-node/dist/web-socket-handler.js';
 import { existsSync } from 'node:fs';
 import type { Agent, RequestOptions } from 'node:https';
-import type { Socket } from 'node:net';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import type { Readable, Writable } from 'node:stream';
+import type { Duplex, Readable, Writable } from 'node:stream';
 import { systemClock } from '../clock/clock.ts';
 import type { Environment } from '../config/expand-env.ts';
 import { messageOf, SpiffeError } from '../errors/spiffe-error.ts';
@@ -72,6 +71,23 @@ export class UserCluster {
 
   /** Lists the pods with a label, in all namespaces for the empty string. Throws PERMISSION_DENIED, UNAUTHENTICATED or UNAVAILABLE. */
   async listPods(namespace: string, label: string): Promise<readonly KubeObject[]> {
+    const path = `/api/v1${namespace && `/namespaces/${encodeURIComponent(namespace)}`}/pods?labelSelector=${encodeURIComponent(label)}`;
+    const list = await this.#get(path, (error) => this.#errorOf(error, 'list pods', namespace));
+    return (list as { items: KubeObject[] }).items;
+  }
+
+  /** Throws NOT_FOUND, or as `listPods` does. */
+  async getPod({ namespace, name }: PodName): Promise<KubeObject> {
+    const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}`;
+    const pod = await this.#get(path, (error) =>
+      error instanceof KubeApiError && error.status === 404
+        ? new SpiffeError('NOT_FOUND', `context ${this.context} has no pod ${namespace}/${name}`)
+        : this.#errorOf(error, 'get pods', namespace),
+    );
+    return pod as KubeObject;
+  }
+
+  async #get(path: string, errorOf: (error: unknown) => SpiffeError): Promise<unknown> {
     const options: RequestOptions = {};
     await this.#config.applyToHTTPSOptions(options).catch((error: unknown) => {
       const reason = `the credentials of context ${this.context} are not usable: ${firstLine(error)}`;
@@ -84,11 +100,9 @@ export class UserCluster {
       headers: new Secret((options.headers ?? {}) as Record<string, string>),
     } as const;
     const client = new KubeClient({ access: () => Promise.resolve(access), clock: systemClock });
-    const path = `/api/v1${namespace && `/namespaces/${encodeURIComponent(namespace)}`}/pods?labelSelector=${encodeURIComponent(label)}`;
-    const list = await client.get(path, new AbortController().signal).catch((error: unknown) => {
-      throw this.#errorOf(error, 'list pods', namespace);
+    return client.get(path, new AbortController().signal).catch((error: unknown) => {
+      throw errorOf(error);
     });
-    return (list as { items: KubeObject[] }).items;
   }
 
   /** Runs a command in a container, and resolves with its exit code. Throws as `listPods` does. */
@@ -130,7 +144,7 @@ export class UserCluster {
   }
 
   /** Joins a local connection to a port on the pod's loopback. Throws as `listPods` does. */
-  async forward(pod: PodName, port: number, local: Socket): Promise<void> {
+  async forward(pod: PodName, port: number, local: Duplex): Promise<void> {
     // The library's PortForward would add all generated API classes to the bundle.
     const path = `/api/v1/namespaces/${pod.namespace}/pods/${pod.name}/portforward?ports=${port}`;
     let headerBytes = 2;

@@ -10,6 +10,7 @@ import { runCliOrFail, sigilFunctionWithoutDocker } from '../harness/programs.ts
 import { readPage } from '../harness/page.ts';
 import { eventually, when } from '../harness/poll.ts';
 import { prerequisite } from '../harness/prerequisite.ts';
+import { followTutorial } from '../harness/tutorial.ts';
 import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
 import { Deployment } from '../kubernetes/deployment.ts';
 import { box, enforcingPolicy, namespace, object, podSpec, workload } from './objects.ts';
@@ -121,6 +122,34 @@ suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000
     );
   });
 
+  test("sigil sidecar reads a pod with the user's rights on it, and needs the server only for the versions", async (t) => {
+    await isEnforced(t);
+    const pod = await sigil.podOf('shop', 'app=orders', '.metadata.name');
+    assert.match(
+      await sh(`sigil sidecar shop/${pod}`),
+      /^Policies +current: acknowledged (\S{16}), expected \1\nRejected +nothing\n/m,
+    );
+    assert.match(await sh('sigil sidecar shop/none 2>&1 || true'), /has no pod shop\/none/);
+    const attempt = () =>
+      withContexts(`set +e; sigil sidecar -n shop ${pod} --context nobody 2>&1; echo "code $?"`);
+    assert.match(await attempt(), /needs the right to get pods in namespace shop\ncode 1/);
+    for (const [role, resource, shown] of [
+      ['read', 'pods', /^Envoy .* pods\/portforward in namespace shop$[^]*code 1/m],
+      [
+        'forward',
+        'pods/portforward',
+        /^Grants .*sa\/web on all ports$[^]*^Policies +unknown[^]*code 0/m,
+      ],
+    ] as const) {
+      await sh(`kubectl -n shop create role ${role} --verb get,create --resource ${resource} --resource-name ${pod}
+        kubectl -n shop create rolebinding ${role} --role ${role} --serviceaccount shop:web`);
+      await eventually('the role applies', async () => when(shown.test(await attempt())));
+    }
+    const [rules] = readPage('docs/debug-a-sidecar.md').commandsOf('See the rules and the packets');
+    const { nsexec } = sigil.cluster.nodes[1]!;
+    await runCliOrFail([nsexec, 'bash', '-euc', `POD=${pod}\n${rules}`]);
+  });
+
   test('a strict pod that starts during a restart of the server gets no plaintext from a strict caller', async (t) => {
     await isEnforced(t);
     const capture = `${sigil.cluster.folder}/restart.pcap`;
@@ -174,6 +203,8 @@ suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000
       (await Promise.all([call('web'), call('report')])).join(''),
       /^orders-\S+\nfailed\n$/,
     );
+    await sigil.cluster.apply(enforcingPolicy('shop/orders', { serviceAccount: 'report' }));
+    await followTutorial('../debug-a-sidecar', 'From a failed call to its cause', sh);
     await placeAgents('null');
     await allowOnly('report');
     assert.match(await call('report'), /^orders-/);

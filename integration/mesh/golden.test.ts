@@ -1,10 +1,15 @@
 // Gives the configuration of the golden files to the real Envoy and nft. `npm run check` compares it with the files.
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
+import { machineFiles, redirectCommand } from '../../mesh/vm/machine-files.ts';
 import { envoyBinary } from '../../testkit/envoy/envoy-binary.ts';
+import { annotationsWith, podLimits } from '../../testkit/mesh/pod-limits.ts';
 import { bootstrapOf, envoyArgumentsOf, runRedirect } from '../../testkit/mesh/sidecar-programs.ts';
-import { goldenPods, type GoldenPod } from './golden/pods.ts';
+import { temporaryFolder } from '../../testkit/temporary-folder.ts';
+import { goldenPods, workloadOf, type GoldenPod } from './golden/pods.ts';
 import { servedTo } from './golden/served.ts';
 
 const envoy = envoyBinary();
@@ -19,6 +24,33 @@ for (const [name, golden] of Object.entries(goldenPods)) {
     assert.equal(runRedirect(golden.pod, 'nft --check', golden.variables), '');
   });
 }
+
+test('Envoy and nft accept the files of a machine at every limit', () => {
+  // A machine has no outside APIs, and the ports beside its own take two of the exclusions.
+  const annotations = annotationsWith({ ...podLimits, apis: 0, excludedInbound: 254 });
+  const networks = annotations['sigil/exclude-outbound-networks']
+    ?.replaceAll('fdff', 'fdee')
+    .split(',');
+  const ports = annotations['sigil/http-ports']?.split(',').map(Number);
+  const machine = {
+    ...{ version: '1.0.0', trustDomain: 'example.test', hasIpv6: true, agentCommand: [] },
+    ...{ workingFolder: '/', socketPath: '/agent.sock', envoyPath: envoy, redirectScript: '' },
+    workload: workloadOf({ networks, ports }, annotations),
+  };
+  const path = join(temporaryFolder(), 'envoy.json');
+  writeFileSync(path, machineFiles(machine).bootstrap);
+  execFileSync(
+    envoy,
+    ['--mode', 'validate', '--service-node', 'a', '--service-cluster', 'a', '-c', path],
+    { stdio: 'pipe' },
+  );
+  const script = join(import.meta.dirname, '../../mesh/cni/sigil-redirect');
+  const { status, stderr } = spawnSync(
+    'env',
+    redirectCommand(machine, ['SIGIL_NFT=nft --check', script]),
+  );
+  assert.deepEqual([status, String(stderr)], [0, '']);
+});
 
 /** Returns a bootstrap that has each served resource in its place, because Envoy validates without an agent. */
 function withServedResources(golden: GoldenPod): string {

@@ -5,6 +5,7 @@ import { chmodSync, copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import protobuf from 'protobufjs/minimal.js';
+import { parse } from 'yaml';
 import { systemClock as clock, type Clock } from '../../common/clock/clock.ts';
 import type { Labels } from '../../common/kube/kube-object.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
@@ -16,6 +17,7 @@ import type { Call, LocalPeer, Peer } from '../../common/rpc/contract.ts';
 import { createRpcServer, type RpcServer } from '../../common/rpc/server/rpc-server.ts';
 import { createSidecarServices, type SidecarPod } from '../../mesh/xds/service.ts';
 import { Sessions } from '../../mesh/xds/session.ts';
+import type { InjectionSettings } from '../../mesh/webhook/inject.ts';
 import type { Container, PodObject } from '../../mesh/webhook/pod-spec.ts';
 import { envoyBinary } from '../../testkit/envoy/envoy-binary.ts';
 import { RecordedLog, sdsFixture } from '../../testkit/envoy/envoy-service.ts';
@@ -25,7 +27,7 @@ import { idOf, injected } from '../../testkit/mesh/mesh.ts';
 import { createTestCa, type Fault, type TestCa } from '../../testkit/pki/test-ca.ts';
 import { rejectUnknownFields } from '../harness/envoy.ts';
 import { eventually, PermanentFailure, when } from '../harness/poll.ts';
-import { previousPrograms } from '../spire/previous-release.ts';
+import { previousPrograms, releases } from '../spire/previous-release.ts';
 import { attachPod, setUpNode, type LabPod } from './lab-network.ts';
 
 const pathOf = (relative: string) => new URL(relative, import.meta.url).pathname;
@@ -38,11 +40,17 @@ const legacyContainers = JSON.parse(
   readFileSync(pathOf('release-0.2/init-containers.json'), 'utf8'),
 ) as Record<string, Container[]>;
 
+type LabRelease = '0.3' | '0.4';
+
 /** Returns today's export, or with `release` the one of the same name from that release's module at `path`. */
-async function exportOf<T extends { name: string }>(current: T, path: string, release?: '0.3') {
+async function exportOf<T extends { name: string }>(
+  current: T,
+  path: string,
+  release?: LabRelease,
+) {
   if (release === undefined) return current;
-  const commit = '129df0ccd9b8e823a0779a6157852c5e4acc7664';
-  const [, main = ''] = previousPrograms({ version: '0.3.0', commit, schemaVersion: 8 }).agent;
+  const found = releases.find(({ version }) => version === `${release}.0`);
+  const [, main = ''] = previousPrograms(found ?? assert.fail(release)).agent;
   // Both versions register their messages under the same names, so the release's would replace today's.
   for (const name of Object.keys(protobuf.roots)) Reflect.deleteProperty(protobuf.roots, name);
   const module = (await import(join(main, '../..', path))) as Record<string, T>;
@@ -55,12 +63,12 @@ interface AgentOptions {
   /** Times the lifetimes of served resources. */
   readonly meshClock?: Clock;
   /** Serves the sidecars with the code of that release. */
-  readonly release?: '0.3';
+  readonly release?: LabRelease;
 }
 
 interface SidecarOptions {
   /** Injects the sidecar of that release. */
-  readonly release?: '0.3';
+  readonly release?: LabRelease;
   readonly namespace?: string;
   readonly annotations?: Labels;
   readonly labels?: Labels;
@@ -72,12 +80,16 @@ interface SidecarOptions {
   readonly rules?: keyof typeof redirectScripts | 'none';
   /** Makes nft refuse the rules that use this expression, as a kernel without its module does. */
   readonly kernelLacks?: 'socket' | 'fib';
-  /** Changes each argument of Envoy. */
+  readonly settings?: Partial<InjectionSettings>;
+  /** Changes each argument of Envoy. It gets the bootstrap as JSON. */
   readonly edit?: (argument: string) => string;
 }
 
 export interface LabSidecar {
   readonly pid: number;
+  /** The containers that the webhook added. */
+  readonly injectedPod: PodObject;
+  log(): string;
   /** Resolves when the startup probe succeeds. */
   started(): Promise<void>;
   /** Returns the sum of the series of a metric whose labels match. */
@@ -148,7 +160,9 @@ export class Lab {
       clock: meshClock,
       log,
     };
-    this.sessions = new Sessions(deps);
+    this.sessions = new (
+      release === '0.4' ? await exportOf(Sessions, 'mesh/xds/session.ts', release) : Sessions
+    )(deps);
     const own = createXds(deps, this.sessions);
     this.#server = createServer({ methods: [...sds.served, ...own], log, clock });
     await this.#server.listenUnix({
@@ -186,7 +200,7 @@ export class Lab {
       namespace = 'shop',
       annotations = {},
       rules = 'current',
-      edit = (same: string) => same,
+      edit,
       isSelectedByPolicy = false,
     } = options;
     const given: PodObject = {
@@ -200,8 +214,8 @@ export class Lab {
     const containers =
       account === 'legacy'
         ? legacyContainers[mode]
-        : inject(given, mode, { name: namespace, place: { isSelectedByPolicy } }).spec
-            ?.initContainers;
+        : inject(given, mode, { name: namespace, place: { isSelectedByPolicy } }, options.settings)
+            .spec?.initContainers;
     const [redirect = [], proxy = []] = containers?.map(({ args }) => args as string[]) ?? [];
     const variables =
       containers?.[0]?.env?.map(
@@ -223,8 +237,10 @@ export class Lab {
       assert.match(output.stderr, options.kernelLacks ? /^sigil-redirect: the kernel .*\n$/ : /^$/);
     }
     const { source, useCa } = await this.#identityOf(idOf(account, namespace));
+    const edited = (one: string) =>
+      edit?.(one.startsWith('{') ? JSON.stringify(parse(one, { maxAliasCount: -1 })) : one) ?? one;
     const args = [rejectUnknownFields, ...proxy].map((one) =>
-      edit(
+      edited(
         one
           .replaceAll(/\$\$|\$\(POD_IP\)/g, (found) => (found === '$$' ? '$' : pod.address))
           .replace('/run/sigil', this.#folder),
@@ -254,6 +270,8 @@ export class Lab {
       fetch(`http://${pod.address}:${rest}`, { signal: AbortSignal.timeout(10_000) });
     return {
       pid,
+      injectedPod: { metadata: {}, spec: { initContainers: containers ?? [] } },
+      log: () => output,
       useCa,
       async started() {
         await eventually(`the sidecar of ${account} starts`, async () => {

@@ -4,6 +4,11 @@ import assert from 'node:assert/strict';
 import { dirname } from 'node:path';
 import { after, afterEach, before, suite, test } from 'node:test';
 import { helmPath } from '../../scripts/chart/render.ts';
+import {
+  annotationsWith,
+  apisAtLimit,
+  grpcProbeContainers,
+} from '../../testkit/mesh/pod-limits.ts';
 import { readPage } from '../harness/page.ts';
 import { sigilFunctionWithoutDocker } from '../harness/programs.ts';
 import { eventually, when } from '../harness/poll.ts';
@@ -11,7 +16,16 @@ import { prerequisite } from '../harness/prerequisite.ts';
 import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
 import { Deployment } from '../kubernetes/deployment.ts';
 import { assertNoFailedRequests, startTraffic } from '../kubernetes/traffic.ts';
-import { box, namespace, object, pair, podSpec, workload } from './objects.ts';
+import {
+  application,
+  box,
+  lenientProbe,
+  namespace,
+  object,
+  pair,
+  podSpec,
+  workload,
+} from './objects.ts';
 
 /** Publishes through the first address, and consumes through each of the others, so that members must talk. */
 const roundTrips = `
@@ -22,6 +36,11 @@ first.confirm_delivery()
 for other in others:
     first.basic_publish('', queue, 'hello')
     print(other.basic_get(queue, auto_ack=True)[2].decode())`;
+
+const apis = JSON.stringify(apisAtLimit('spiffe://example.org/ns/limits/sa/large'));
+/** Answers the gRPC probes of the ports 9001 to 9017 by the application's port 9000. */
+const moreGrpcPorts = `for (let port = 9001; port < 9018; port++)
+  net.createServer((one) => stream.pipeline(one, net.connect(9000), one, () => {})).listen(port)`;
 
 const skip = reasonToSkip({ like: 'kubeadm' });
 
@@ -71,7 +90,7 @@ suite(
     before(async () => {
       sigil = await Deployment.startLikeKubeadm(['apps']);
       await sh(
-        'helm install sigil manifests/chart -n sigil --create-namespace --set console.enabled=true --wait --timeout 10m',
+        `helm install sigil manifests/chart -n sigil --create-namespace --set console.enabled=true --set-json 'mesh.apis=${apis}' --wait --timeout 10m`,
       );
       const client = { ...box('exec sleep inf'), image: 'localhost/apps:1' };
       await sigil.cluster.apply(
@@ -175,6 +194,34 @@ suite(
         when(!(await sh('kubectl -n shop get pods -o yaml')).includes('sigil-proxy')),
       );
       await sh('kubectl delete namespace shop --wait=false');
+    });
+
+    test('a pod at every limit passes its probes and serves, and sigil sidecar shows none of its tokens', async () => {
+      const relay = { ...application, name: 'relay', command: ['node', '-e', moreGrpcPorts] };
+      const probed = grpcProbeContainers(undefined, lenientProbe).map((one) => ({
+        ...box('exec sleep 9999'),
+        ...one,
+      }));
+      await sigil.cluster.apply(
+        ...namespace('limits', 'restricted', 'strict'),
+        ...workload('limits/large', [application, relay, ...probed], {
+          annotations: annotationsWith(),
+        }),
+        ...workload('limits/web', [box()]),
+      );
+      await sh('kubectl -n limits rollout status deployments --timeout=400s');
+      const call =
+        'kubectl -n limits exec deployment/web -- timeout 30 wget -qO- http://large:8080';
+      assert.equal(await eventually('web reaches the pod', () => sh(call)), 'answer to /\n');
+      const pod = await sigil.podOf('limits', 'app=large', '.metadata.name');
+      await eventually('the sidecar holds 32 tokens', async () => {
+        const report = await sh(`sigil sidecar limits/${pod} -o json`);
+        // The start of a JWT, also in base64.
+        assert.doesNotMatch(report, /eyJhbGci|ZXlKaGJH/);
+        const { live } = JSON.parse(report) as { live: { secret_names: string[] } };
+        return when(live.secret_names.filter((name) => name.startsWith('token:')).length === 32);
+      });
+      await sh('kubectl delete namespace limits --wait=false');
     });
 
     test('a ClusterMeshPolicy closes a namespace that is created later, and opens it to the callers of its rules', async () => {

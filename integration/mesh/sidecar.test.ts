@@ -365,8 +365,12 @@ test('a pod calls itself by its Service, its address and loopback', async () => 
     assert.equal(await connect(strict, address, 7000)('me'), 'me');
 });
 
-test('a call to a port of the sidecar itself is closed, and does not loop', async () => {
-  assert.equal(await connect(permissivePod, '127.0.0.1', 15001)('loop'), undefined);
+test('a call to a port of the sidecar itself is refused, and does not loop', async () => {
+  const admin = connect(permissivePod, '127.0.0.1', 15001);
+  assert.equal(
+    await admin('POST /quitquitquit HTTP/1.1\r\nhost: a\r\n\r'),
+    'HTTP/1.1 403 Forbidden',
+  );
   for (const port of [15006, 15037, 15038, 15039])
     assert.equal(await connect(web, permissivePod.address, port)('loop'), undefined);
 });

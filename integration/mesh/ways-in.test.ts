@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { markedKey, policyKey } from '../../mesh/destinations/table.ts';
+import { adminPages } from '../../mesh/sidecar/admin-pages.ts';
 import { idOf, podRowOf } from '../../testkit/mesh/mesh.ts';
 import type { Fault } from '../../testkit/pki/test-ca.ts';
 import { eventually, when } from '../harness/poll.ts';
@@ -237,7 +238,7 @@ test('a certificate with an allowed ID delivers nothing unless it is a valid X50
     assert.deepEqual(await deliveredBy(() => call(fault)), [], fault);
 });
 
-test("the application can read the sidecar's metrics and certificates, and can use no other page of its admin interface", () => {
+test("the application can read the sidecar's metrics, certificates and served resources, and can use no other page of its admin interface", () => {
   const statusOf = (request: string) => {
     const [method, path] = request.split(' ');
     const flags =
@@ -247,17 +248,78 @@ test("the application can read the sidecar's metrics and certificates, and can u
   const open = [
     'GET /stats/prometheus?usedonly',
     'GET /config_dump?resource=dynamic_active_secrets',
+    'GET /config_dump?resource=dynamic_listeners',
   ];
   const closed = [
     ...['/logging?level=trace', '/quitquitquit', '/drain_listeners', '/runtime_modify?a=b'].map(
       (path) => `POST ${path}`,
     ),
-    ...['/', '/config_dump', '/heap_dump', '/stats/prometheus/../../clusters'].map(
-      (path) => `GET ${path}`,
-    ),
+    ...[
+      '/',
+      '/config_dump',
+      '/config_dump?resource=static_listeners',
+      '/config_dump?mask=bootstrap',
+      '/heap_dump',
+      '/stats/prometheus/../../clusters',
+    ].map((path) => `GET ${path}`),
   ];
   assert.deepEqual(
     [open.map(statusOf), closed.map(statusOf)],
     [open.map(() => '200'), closed.map(() => '403')],
   );
 });
+
+test('a connection to 127.0.0.1:15001 reaches no further page by POST or by a second request', () => {
+  const flags = "--noproxy '*' -so /dev/null -w '%{http_code}/%{num_connects} '";
+  const requests = [
+    `GET ${adminPages.listeners}`,
+    'GET /config_dump',
+    'POST /quitquitquit',
+    'POST /healthcheck/fail',
+    `GET ${adminPages.filters},bootstrap`,
+  ];
+  const words = requests.map(
+    (one) => `${flags} -X ${one.replace(' ', " 'http://127.0.0.1:15001")}'`,
+  );
+  assert.equal(pod.shell(`curl ${words.join(' --next ')}`), '200/1 403/0 403/0 403/0 403/0 ');
+  // Envoy reads a form as further parameters.
+  for (const path of Object.values(adminPages)) {
+    const form = "-d 'resource=static_listeners&mask=bootstrap'";
+    assert.doesNotMatch(
+      pod.shell(`curl --noproxy '*' -s ${form} 'http://127.0.0.1:15001${path}'`),
+      /\/drain\//,
+    );
+  }
+});
+
+for (const excluded of ['', '15001'])
+  test(`no other pod reads an admin page of a permissive pod whose probe and scrape name port 15001${excluded && ', which is excluded'}`, async () => {
+    const open = await lab.addPod();
+    const path = adminPages.listeners;
+    lab.table.change([podRowOf(open.address, 'open', excluded)]);
+    const sidecar = await lab.inject(open, 'open', 'permissive', {
+      annotations: {
+        'sigil/exclude-inbound-ports': excluded,
+        'prometheus.io/scrape': 'true',
+        'prometheus.io/port': '15001',
+        'prometheus.io/path': path,
+      },
+      container: { livenessProbe: { httpGet: { port: 15001, path } } },
+    });
+    await sidecar.started();
+    const get = (from: LabPod, ...urls: string[]) =>
+      text(from.spawn('curl', '-gsfm20', '--noproxy', '*', ...urls).stdout);
+    assert.match(await get(open, `http://127.0.0.1:15001${path}`), /"grants"/);
+    const targets = [
+      ...[15001, 15020, 15021].map((port) => `${port}${path}`),
+      '15021/probe/app/livenessProbe',
+      '15021/application/metrics',
+    ];
+    const urls = [open.address, `[${open.address6}]`].flatMap((host) =>
+      targets.map((one) => `http://${host}:${one}`),
+    );
+    assert.deepEqual(await Promise.all([stranger, allowed].map((from) => get(from, ...urls))), [
+      '',
+      '',
+    ]);
+  });

@@ -30,7 +30,9 @@ export function compactYaml(data: object): string {
     if (anchors.has(part)) return `*${anchors.get(part)}`;
     const texts = part.pieces.map(write);
     // A colon directly after an alias would be part of its name.
-    const text = texts.map((one, at) => (one === colon && texts[at - 1]?.[0] === '*' ? ` ${one}` : one)).join('');
+    const text = texts
+      .map((one, at) => (one === colon && texts[at - 1]?.[0] === '*' ? ` ${one}` : one))
+      .join('');
     if ((part.uses - 1) * part.length <= part.uses * aliasLength) return text;
     anchors.set(part, anchors.size.toString(36));
     return `&${anchors.get(part)} ${text}`;
@@ -52,7 +54,8 @@ const aliasLength = 4;
 
 function piecesOf(value: unknown, partOf: (value: unknown) => Part): (Part | string)[] {
   if (typeof value !== 'object' || value === null) return [scalar(value)];
-  if (Array.isArray(value)) return ['[', ...value.flatMap((one) => [',', partOf(one)]).slice(1), ']'];
+  if (Array.isArray(value))
+    return ['[', ...value.flatMap((one) => [',', partOf(one)]).slice(1), ']'];
   const fields = Object.entries(value).flatMap(([key, one]) =>
     one === undefined ? [] : [',', partOf(key), colon, partOf(one)],
   );

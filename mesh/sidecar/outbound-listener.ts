@@ -38,15 +38,16 @@ export function outboundListener(
   const { outbound: port } = sidecar.ports;
   const { destinations, podNetworks, expiringPodNetworks, pooled } = sidecar.filters;
 
-  // A call to this listener's own address would loop. A chain without filters closes it.
-  const isLoop = allOf(
+  // A call to this listener's own address must not loop. It leads to the admin interface, whose socket `sigil sidecar`
+  // cannot reach by port forwarding. A port of its own would be one less for applications.
+  const isToItself = allOf(
     inputMatches(matchInput('DestinationPortInput'), { exact: String(port) }),
     inputMatches(matchInput('DestinationIPInput'), {
       safe_regex: { google_re2: {}, regex: '127[.].*|::1' },
     }),
   );
   const matchers: FieldMatcher[] = [
-    { predicate: isLoop, on_match: useChain('loop') },
+    { predicate: isToItself, on_match: useChain('admin') },
     { predicate: isPooled(), on_match: useChain('pooled') },
   ];
 
@@ -62,7 +63,7 @@ export function outboundListener(
     listener_filters: [originalDestination, optionalFilter(pooled, pooledFilter([]))],
     filter_chain_matcher: { matcher_list: { matchers } },
     filter_chains: [
-      { name: 'loop' },
+      { name: 'admin', filters: [tcpProxy(sidecar.clusters.admin, 'admin')] },
       { name: 'pooled', filters: [poolingManager([logUnreachable()])] },
     ],
     default_filter_chain: { filters: [...chooseCluster, outboundProxy()] },

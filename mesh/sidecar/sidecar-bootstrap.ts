@@ -60,17 +60,27 @@ export function sidecarBootstrap(options: SidecarOptions): Bootstrap {
 }
 
 /** Returns Envoy's command-line arguments, apart from its configuration and node name. */
-export function sidecarArguments(workers: number, isSelectedByPolicy: boolean): string[] {
+export function sidecarArguments(
+  workers: number,
+  isSelectedByPolicy: boolean,
+  logLevel: string,
+): string[] {
   const kind = isSelectedByPolicy ? sidecar.kinds.selectedByPolicy : sidecar.kinds.current;
   return [
     ['--service-cluster', kind],
     ['--disable-hot-restart'],
-    ['--log-level', 'warning'],
+    logLevel === 'debug' ? debugArguments : ['--log-level', logLevel],
     ['--concurrency', String(workers)],
     // How long connections outlive their grant.
     ['--drain-time-s', '1'],
   ].flat();
 }
+
+/** Only the loggers of connections. Those of HTTP, RBAC, Lua and xDS would print headers or secrets. */
+const debugArguments = [
+  ...['--log-level', 'info', '--component-log-level'],
+  ['conn_handler', 'connection', 'filter', 'pool'].map((name) => `${name}:debug`).join(),
+];
 
 /** Returns what the agent must know: its clusters name the same secrets as the bootstrap, and its grants depend on the rest. */
 function nodeMetadata(options: SidecarOptions, fetchTimeout: Duration): Node['metadata'] {

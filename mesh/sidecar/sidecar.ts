@@ -17,6 +17,7 @@ export const sidecar = {
   },
   clusters: {
     agent: 'sigil_agent',
+    admin: 'admin',
     /** The name of all mTLS clusters in statistics. Only a legacy sidecar has a cluster of this name. */
     mesh: 'mesh',
     passthrough: 'passthrough',
@@ -61,6 +62,7 @@ export const sidecar = {
   /** The ALPN name and the server name that tell our TLS from an application's own. */
   protocolName: 'sigil',
   ports: {
+    /** On loopback. A call that the rules did not redirect reaches the admin interface. */
     outbound: 15001,
     /** Waits for a TLS hello. The application sees its pod's own address. */
     inbound: 15006,

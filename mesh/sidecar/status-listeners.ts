@@ -12,6 +12,7 @@ import type {
   Route,
   RouteMatch,
 } from '../../proto/gen/envoy-config.js';
+import { adminPages } from './admin-pages.ts';
 import { router } from './http-settings.ts';
 import {
   grpcScriptRoute,
@@ -41,7 +42,6 @@ export type ProbeRoute = { readonly port: number; readonly usesTls?: boolean } &
 
 /** An abstract Unix socket. It belongs to the pod's network namespace, so it needs no volume. */
 const adminAddress: Address = { pipe: { path: '@sigil-proxy' } };
-const metricsPath = '/stats/prometheus?usedonly';
 
 export interface StatusOptions {
   readonly probes: readonly ProbeRoute[];
@@ -56,19 +56,16 @@ export function drainPath(secret: string): string {
   return `/drain/${secret}`;
 }
 
-/**
- * Returns Envoy's admin interface. Every process of the pod can reach it, so it has only the drain, behind its secret, and two
- * pages that change nothing: the metrics, and the certificates in use, without their keys.
- */
+/** Returns Envoy's admin interface. Every process of the pod can reach it, so it has only `adminPages`, and the drain behind its secret. */
 export function admin({ drainSecret }: StatusOptions): Admin {
-  const paths = [metricsPath, '/config_dump?resource=dynamic_active_secrets'];
+  const paths: string[] = Object.values(adminPages);
   if (drainSecret !== undefined) paths.push(adminDrainPath(drainSecret));
   return { address: adminAddress, allow_paths: paths.map((exact) => ({ exact })) };
 }
 
 /** Returns the listeners and clusters that a sidecar serves without mTLS: `/ready`, its `/metrics`, the drain, and each probe. */
 export function statusResources({ probes, podAddress, hasIpv6, drainSecret }: StatusOptions) {
-  const clusters = [staticCluster('admin', adminAddress)];
+  const clusters = [staticCluster(sidecar.clusters.admin, adminAddress)];
   const listeners: Listener[] = [];
   const scripts: ScriptName[] = ['metrics'];
   if (probes.some((probe) => probe.kind === 'http')) scripts.push('probe');
@@ -78,7 +75,7 @@ export function statusResources({ probes, podAddress, hasIpv6, drainSecret }: St
     { match: { path: '/ready' }, direct_response: { status: 200 } },
     {
       match: matchRequest('GET', '/metrics'),
-      route: { cluster: 'admin', prefix_rewrite: metricsPath, timeout: '0s' },
+      route: { cluster: sidecar.clusters.admin, prefix_rewrite: adminPages.metrics, timeout: '0s' },
       ...metricsScriptRoute(),
     },
   ];
@@ -115,7 +112,7 @@ export function statusResources({ probes, podAddress, hasIpv6, drainSecret }: St
 function drainRoute(secret: string): Route {
   return {
     match: { path: drainPath(secret) },
-    route: { cluster: 'admin', prefix_rewrite: adminDrainPath(secret) },
+    route: { cluster: sidecar.clusters.admin, prefix_rewrite: adminDrainPath(secret) },
     ...runScript('drain'),
   };
 }

@@ -319,10 +319,7 @@ test('inject routes a gRPC probe with TLS to the sidecar in plaintext, and on to
   });
   const pod = injected(given, 'strict');
   assert.deepEqual(pod.spec?.containers?.[0]?.['readinessProbe'], { grpc: { port: 15022 } });
-  assert.match(
-    JSON.stringify(bootstrapOf(pod)),
-    /"name":"door_0".*UpstreamTlsContext/,
-  );
+  assert.match(JSON.stringify(bootstrapOf(pod)), /"name":"door_0".*UpstreamTlsContext/);
   assert.deepEqual(injected(pod, 'strict'), pod);
 });
 

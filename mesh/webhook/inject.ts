@@ -162,12 +162,16 @@ function injectSidecar(
   const envoyArguments = sidecarArguments(
     options['sigil/proxy-workers'],
     context.isSelectedByPolicy === true,
+    options['sigil/proxy-log-level'],
   );
   const resources = sidecarResources(pod, options, context);
   const proxy = proxyContainer(settings.proxyImage, envoy, record, envoyArguments, resources);
   // A machine reads the bootstrap from a file, and Compose checks it where it writes the command.
   if (settings.isOutsideKubernetes !== true)
-    checkArgumentSizes([...(proxy['args'] as string[]), `${recordVariable}=${JSON.stringify(record)}`]);
+    checkArgumentSizes([
+      ...(proxy['args'] as string[]),
+      `${recordVariable}=${JSON.stringify(record)}`,
+    ]);
   const added = [
     ...(record.rules === 'init'
       ? [redirectContainer(settings.redirectImage, redirect, resources)]

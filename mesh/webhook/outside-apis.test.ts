@@ -64,3 +64,19 @@ test('an API needs either an audience or a secret, and an HTTPS endpoint', () =>
       key,
     ]);
 });
+
+test('inject refuses the log level debug beside an API, and trace always', () => {
+  const at = (level: string) => () =>
+    injected(
+      podOf('billing=9001'),
+      'strict',
+      { annotations: { 'sigil/proxy-log-level': level } },
+      { apis },
+    );
+  assert.match(JSON.stringify(at('info')()), /"--log-level","info"/);
+  assert.throws(
+    at('debug'),
+    /proxy-log-level of the namespace must not be "debug" beside sigil\/apis/,
+  );
+  assert.throws(at('trace'), /proxy-log-level of the namespace must be "error", /);
+});

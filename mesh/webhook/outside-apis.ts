@@ -59,7 +59,9 @@ export function chooseApis(
         `gives ${name} the port ${port}, which the application, the sidecar or another API has; choose another`,
       );
     if (api.ca !== undefined && !areCertificates(api.ca))
-      refuse(`names the API ${name}, whose ca has a malformed certificate, with which Envoy cannot start; an administrator must correct it`);
+      refuse(
+        `names the API ${name}, whose ca has a malformed certificate, with which Envoy cannot start; an administrator must correct it`,
+      );
     taken.add(port);
     return { ...api, name, port };
   });
@@ -67,7 +69,9 @@ export function chooseApis(
 
 function areCertificates(pem: string): boolean {
   try {
-    return (pem.match(/^-----BEGIN CERTIFICATE-----[^-]*.*/gm) ?? ['']).every((one) => new X509Certificate(one).raw.length > 0);
+    return (pem.match(/^-----BEGIN CERTIFICATE-----[^-]*.*/gm) ?? ['']).every(
+      (one) => new X509Certificate(one).raw.length > 0,
+    );
   } catch {
     return false;
   }

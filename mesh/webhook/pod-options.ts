@@ -125,6 +125,12 @@ export const annotationsSchema = z.object({
     .default('1')
     .transform(Number)
     .describe("The number of Envoy's worker threads; 1 by default."),
+  'sigil/proxy-log-level': z
+    .enum(['error', 'warning', 'info', 'debug'], 'must be "error", "warning", "info" or "debug"')
+    .default('warning')
+    .describe(
+      "Envoy's log level: `error`, `warning` (the default), `info`, or `debug`, which logs connections but no headers: docs/debug-a-sidecar.md.",
+    ),
   'sigil/proxy-cpu': cpu.optional().describe("The sidecar's CPU request; `100m` by default."),
   'sigil/proxy-memory': memory
     .optional()
@@ -170,6 +176,11 @@ export function readPodOptions(ofNamespace: Labels = {}, ofPod: Labels = {}): Po
   const parsed = annotationsSchema.safeParse(all);
   const [issue] = parsed.error?.issues ?? [];
   if (!parsed.success) throw refusal(String(issue?.path[0]), issue?.message ?? '');
+  if (parsed.data['sigil/proxy-log-level'] === 'debug' && parsed.data['sigil/apis'].length > 0)
+    throw refusal(
+      'sigil/proxy-log-level',
+      'must not be "debug" beside sigil/apis, because the sidecar holds their tokens',
+    );
   for (const resource of ['cpu', 'memory'] as const) {
     const name = `sigil/proxy-${resource}` as const;
     const [request = defaultRequests[resource], limit] = [

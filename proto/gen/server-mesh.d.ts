@@ -346,6 +346,15 @@ export namespace sigil {
          * Such as 1.40.2. Empty unless the sidecar is connected to an agent that reports it.
          */
         envoy_version: string;
+        /**
+         * Digests of the enforcing policies: those in effect in the sidecar, if that is known, and those that select the pod.
+         */
+        acknowledged_policies: string;
+        expected_policies: string;
+        /**
+         * See SidecarState.
+         */
+        rejection: string;
         static encode(message: Init<MeshPod>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): MeshPod;
       }

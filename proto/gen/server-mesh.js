@@ -2334,6 +2334,9 @@ export const sigil = $root.sigil = (() => {
                 MeshPod.prototype.hides_client_address = false;
                 MeshPod.prototype.policy_warning = "";
                 MeshPod.prototype.envoy_version = "";
+                MeshPod.prototype.acknowledged_policies = "";
+                MeshPod.prototype.expected_policies = "";
+                MeshPod.prototype.rejection = "";
 
                 MeshPod.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -2370,6 +2373,12 @@ export const sigil = $root.sigil = (() => {
                         writer.uint32(98).string(message.policy_warning);
                     if (message.envoy_version != null && $Object.hasOwnProperty.call(message, "envoy_version") && message.envoy_version !== "")
                         writer.uint32(106).string(message.envoy_version);
+                    if (message.acknowledged_policies != null && $Object.hasOwnProperty.call(message, "acknowledged_policies") && message.acknowledged_policies !== "")
+                        writer.uint32(114).string(message.acknowledged_policies);
+                    if (message.expected_policies != null && $Object.hasOwnProperty.call(message, "expected_policies") && message.expected_policies !== "")
+                        writer.uint32(122).string(message.expected_policies);
+                    if (message.rejection != null && $Object.hasOwnProperty.call(message, "rejection") && message.rejection !== "")
+                        writer.uint32(130).string(message.rejection);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -2516,6 +2525,33 @@ export const sigil = $root.sigil = (() => {
                                     message.envoy_version = value;
                                 else
                                     delete message.envoy_version;
+                                continue;
+                            }
+                        case 14: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.acknowledged_policies = value;
+                                else
+                                    delete message.acknowledged_policies;
+                                continue;
+                            }
+                        case 15: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.expected_policies = value;
+                                else
+                                    delete message.expected_policies;
+                                continue;
+                            }
+                        case 16: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.rejection = value;
+                                else
+                                    delete message.rejection;
                                 continue;
                             }
                         }

@@ -7,6 +7,7 @@ import { connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
+import { adminPages } from '../../../mesh/sidecar/admin-pages.ts';
 import { lintEnvoyConfig } from '../../../envoy/lint.ts';
 import { freePort } from '../../../testkit/network/free-port.ts';
 import { startAgent } from '../../harness/agent.ts';
@@ -239,6 +240,9 @@ test("no token reaches a log, a command or Envoy's admin interface, and the lint
   assert.match(dump, /token:svid/);
   const outputs = [
     dump,
+    ...(await Promise.all(
+      Object.values(adminPages).map(async (path) => (await page(path)).text()),
+    )),
     process.output,
     lab.agent.process.output,
     await operator('sds', 'list', '-output', 'json'),

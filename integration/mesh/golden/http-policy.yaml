@@ -5,7 +5,13 @@ bootstrap:
   node: {metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 0s, httpPorts: "8080"}}
   admin:
     address: {pipe: {path: "@sigil-proxy"}}
-    allow_paths: [{exact: /stats/prometheus?usedonly}, {exact: /config_dump?resource=dynamic_active_secrets}, {exact: /healthcheck/fail?RANDOM}]
+    allow_paths:
+    - {exact: /stats/prometheus?usedonly}
+    - {exact: /config_dump?resource=dynamic_active_secrets}
+    - {exact: /config_dump?resource=dynamic_listeners}
+    - {exact: /config_dump?resource=dynamic_active_clusters}
+    - {exact: /config_dump?mask=ecds_filters}
+    - {exact: /healthcheck/fail?RANDOM}
   stats_flush_on_admin: true
   deferred_stat_options: {enable_deferred_creation_stats: true}
   overload_manager: = strict/overload_manager

@@ -91,9 +91,9 @@ export const goldenPods: Readonly<Record<string, GoldenPod>> = {
       'sigil/peer-timeout': '0',
     }),
   },
-  compose: { pod: workloadOf({}) },
+  compose: { pod: outsidePodOf({}) },
   machine: {
-    pod: workloadOf({ networks: ['10.96.0.0/12'] }),
+    pod: outsidePodOf({ networks: ['10.96.0.0/12'] }),
     variables: { SIGIL_NETWORKS: '10.96.0.0/12' },
   },
 };
@@ -103,14 +103,18 @@ function podOf(mode: string, annotations: Labels = {}, container = {}): PodObjec
   return injected({ metadata: { annotations }, spec }, mode, {}, { apis });
 }
 
-function workloadOf(more: object): PodObject {
+export function workloadOf(more: object, annotations: Labels = {}) {
   const identity = { serviceAccount: 'orders', agent: idOf('agent'), selectors: ['unix:uid:1337'] };
-  const workload = parseWorkload({
+  return parseWorkload({
     apiVersion: policyApiVersion,
     kind: 'MeshWorkload',
-    metadata: { name: 'orders', namespace: 'shop' },
+    metadata: { name: 'orders', namespace: 'shop', annotations },
     spec: { ...identity, ports: [8080], ...more },
   });
+}
+
+function outsidePodOf(more: object): PodObject {
+  const workload = workloadOf(more);
   const { version, trustDomain } = injectionSettings;
   return { metadata: {}, spec: injectedPodOf(workload, { version, trustDomain, hasIpv6: false }) };
 }

@@ -5,7 +5,12 @@ bootstrap:
   node: {metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 0s, httpPorts: ""}}
   admin:
     address: {pipe: {path: "@sigil-proxy"}}
-    allow_paths: [{exact: /stats/prometheus?usedonly}, {exact: /config_dump?resource=dynamic_active_secrets}]
+    allow_paths:
+    - {exact: /stats/prometheus?usedonly}
+    - {exact: /config_dump?resource=dynamic_active_secrets}
+    - {exact: /config_dump?resource=dynamic_listeners}
+    - {exact: /config_dump?resource=dynamic_active_clusters}
+    - {exact: /config_dump?mask=ecds_filters}
   stats_flush_on_admin: true
   deferred_stat_options: {enable_deferred_creation_stats: true}
   overload_manager:
@@ -204,7 +209,7 @@ bootstrap:
                 - single_predicate:
                     input: {name: call, typed_config: {"@type": type.googleapis.com/envoy.extensions.matching.common_inputs.network.v3.DestinationIPInput}}
                     value_match: {safe_regex: {google_re2: {}, regex: "127[.].*|::1"}}
-            on_match: {action: {name: chain, typed_config: {"@type": type.googleapis.com/google.protobuf.StringValue, value: loop}}}
+            on_match: {action: {name: chain, typed_config: {"@type": type.googleapis.com/google.protobuf.StringValue, value: admin}}}
           - predicate:
               single_predicate:
                 input:
@@ -213,7 +218,10 @@ bootstrap:
                 value_match: {exact: "true"}
             on_match: {action: {name: chain, typed_config: {"@type": type.googleapis.com/google.protobuf.StringValue, value: pooled}}}
       filter_chains:
-      - {name: loop}
+      - name: admin
+        filters:
+        - name: envoy.filters.network.tcp_proxy
+          typed_config: {"@type": type.googleapis.com/envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy, stat_prefix: admin, cluster: admin, idle_timeout: 0s}
       - name: pooled
         filters:
         - name: envoy.filters.network.http_connection_manager

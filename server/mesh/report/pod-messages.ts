@@ -5,6 +5,7 @@ import { knownConnections } from '../observations/connections.ts';
 import { findEnforcementGap, findOpenStart } from '../policy/policy-status.ts';
 import { isOutbound } from './connection-log.ts';
 import { plainAccess, unprotectedPorts, wantedMode } from './pod-mesh-status.ts';
+import { policyVersions } from './policy-versions.ts';
 
 /** Returns a `MeshPod` message for each pod that is in the mesh or should be; the empty namespace stands for all. */
 export async function podMessages(mesh: ClusterMesh, namespace: string) {
@@ -30,6 +31,7 @@ export async function podMessages(mesh: ClusterMesh, namespace: string) {
         pod.sidecar?.protocol === 1 || (lastHiddenMs.get(pod.key) ?? -1) >= pod.createdMs,
       policy_warning: findPolicyWarning(mesh, pod) ?? '',
       envoy_version: mesh.sidecars.find(pod)?.envoy_version ?? '',
+      ...policyVersions(mesh, pod),
       reason: meshStatus.reason,
       message: [
         meshStatus.message,

@@ -7,7 +7,7 @@ services:
     labels:
       sigil/namespace: billing
       sigil/service-account: invoices
-      sigil/http-ports: '8080'
+      sigil/http-ports: 8080-8087
 
   files:
     image: nginx:1.22

@@ -1,0 +1,94 @@
+/** Reads what a sidecar holds from Envoy's admin pages. Of the secrets, it keeps only names and the facts of certificates. */
+import { X509Certificate } from 'node:crypto';
+import { z } from 'zod';
+import { parseJsonAs } from '../../common/text/json-as.ts';
+import { parseChainsVersion } from '../../mesh/policy/grant-chains.ts';
+import type { adminPages } from '../../mesh/sidecar/admin-pages.ts';
+import { poolSuffix } from '../../mesh/sidecar/pooled-http.ts';
+import { sidecar } from '../../mesh/sidecar/sidecar.ts';
+
+export type AdminTexts = Readonly<Record<keyof typeof adminPages, string>>;
+export type LiveState = ReturnType<typeof parseLiveState>;
+
+/** Throws for a page that is not as Envoy writes it. */
+export function parseLiveState(
+  pages: AdminTexts,
+  { waitsForPolicy }: { readonly waitsForPolicy: boolean },
+) {
+  const dumpOf = <T>(page: keyof AdminTexts, item: z.ZodType<T>) =>
+    parseJsonAs(z.object({ configs: z.array(item).default([]) }), pages[page], `Envoy's ${page}`)
+      .configs;
+  const secrets = dumpOf('secrets', named);
+  const listeners = dumpOf('listeners', listenerSchema);
+  const clusters = dumpOf('clusters', z.looseObject({ cluster: named }));
+  const filters = dumpOf('filters', filtersSchema).flatMap((one) => one.ecds_filters);
+  const findFilter = (name: string) => filters.find((one) => one.ecds_filter.name === name);
+
+  const grants = listeners.find(({ name }) => name === sidecar.grants);
+  const {
+    active = [],
+    retired = [],
+    blocked = [],
+  } = parseChainsVersion(grants?.active_state?.version_info) ?? {};
+  const httpPolicy = findFilter(sidecar.filters.httpPolicy);
+  return {
+    identity: findIdentity(secrets) ?? null,
+    secret_names: secrets.map(({ name }) => name),
+    is_agent_connected: agentStreams.test(pages.metrics),
+    admits_everybody: !waitsForPolicy && findFilter(sidecar.filters.enforcement) === undefined,
+    grants: { active, retired, blocked },
+    http_rules: httpPolicy && {
+      enforced: countRules(httpPolicy, 'rules'),
+      audited: countRules(httpPolicy, 'shadow_rules'),
+    },
+    destinations: clusters.map(({ cluster }) => ({
+      address: cluster.name.replace(/\/.*/, ''),
+      is_pooled: cluster.name.endsWith(poolSuffix),
+      // Empty for plaintext.
+      spiffe_ids: valuesAt(cluster['transport_socket'], 'exact').map(String),
+    })),
+    rejections: listeners.flatMap(({ error_state: error }) => error?.details ?? []),
+    // Envoy keeps the reason only for a listener. It counts all rejections since its start.
+    rejection_counters: pages.metrics.match(/^envoy_\w+_update_rejected\S* [1-9]\d*$/gm) ?? [],
+    resources: { listeners, clusters, filters },
+  };
+}
+
+const named = z.looseObject({ name: z.string() });
+const listenerSchema = named.extend({
+  active_state: z.looseObject({ version_info: z.string() }).optional(),
+  error_state: z.looseObject({ details: z.string() }).optional(),
+});
+const filtersSchema = z.object({
+  ecds_filters: z.array(z.looseObject({ ecds_filter: named })).default([]),
+});
+const agentStreams = new RegExp(
+  `^envoy_cluster_upstream_rq_active{envoy_cluster_name="${sidecar.clusters.agent}"} [1-9]`,
+  'm',
+);
+
+function findIdentity(secrets: unknown) {
+  const [chain] = valuesAt(valuesAt(secrets, 'certificate_chain'), 'inline_bytes');
+  if (typeof chain !== 'string') return undefined;
+  const leaf = new X509Certificate(Buffer.from(chain, 'base64'));
+  return {
+    spiffe_id: /URI:(spiffe:[^,]+)/.exec(leaf.subjectAltName ?? '')?.[1] ?? '',
+    serial_number: leaf.serialNumber,
+    expires_at: leaf.validToDate.toISOString(),
+  };
+}
+
+/** Returns null if the RBAC filter lacks that field, and so judges no request by it. */
+function countRules(filter: unknown, field: 'rules' | 'shadow_rules'): number | null {
+  // Permissions have fields named `rules` too, but those are lists.
+  const rbac = valuesAt(filter, field).find((one) => !Array.isArray(one));
+  return rbac === undefined ? null : valuesAt(rbac, 'principals').length;
+}
+
+/** Returns the values of a field at any depth. Envoy dumps an extension as it arrived, or unpacked. */
+function valuesAt(data: unknown, field: string): unknown[] {
+  if (typeof data !== 'object' || data === null) return [];
+  return Object.entries(data).flatMap(([key, value]: [string, unknown]) =>
+    key === field ? [value] : valuesAt(value, field),
+  );
+}
