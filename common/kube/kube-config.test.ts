@@ -214,3 +214,10 @@ test("kubeConfigAccess verifies the API server with the host's CAs when the kube
   server.trust();
   assert.deepEqual(await setUp(t, {}, cluster).get(), { kind: 'Node' });
 });
+
+test('kubeConfigAccess keeps one connection for successive requests', async (t) => {
+  const { access, get } = setUp(t, { token: 'static' });
+  const { mock } = t.mock.method((await access()).agent, 'createConnection');
+  for (let count = 0; count < 3; count++) await get();
+  assert.equal(mock.callCount(), 1);
+});

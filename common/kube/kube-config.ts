@@ -157,6 +157,8 @@ class KubeConfigSource {
 async function optionsOf(config: KubeConfig): Promise<RequestOptions> {
   const options: RequestOptions = {};
   await config.applyToHTTPSOptions(options);
+  // The library has no option for this.
+  Object.assign(options.agent ?? {}, { keepAlive: true });
   return options;
 }
 

@@ -144,3 +144,38 @@ test('ListWatch becomes incomplete as soon as the watch connection breaks', asyn
   await until(() => !watch.isComplete);
   assert.notEqual(watch.failure, undefined);
 });
+
+test('ListWatch delivers changes while it lists again, and no later page undoes them', async (t) => {
+  const { cluster, clock, seen, put, watch, start } = setUp(t, 600);
+  await start();
+  const pages = Promise.withResolvers<undefined>();
+  cluster.intercept = (url) => url.searchParams.has('continue') && pages.promise;
+  cluster.expire(path);
+  for (const missed of ['n0', 'n1']) cluster.delete(path, missed);
+  await clock.advance(1_000);
+  for (const name of ['new', 'n1']) put(name);
+  cluster.delete(path, 'n599');
+  await clock.advance(0);
+  const state = () => ['n0', 'n1', 'n599', 'new'].filter((key) => seen.has(key));
+  assert.deepEqual(
+    [watch.isFollowing, watch.isComplete, state()],
+    [true, false, ['n0', 'n1', 'new']],
+  );
+  cluster.expire(path);
+  await clock.advance(0);
+  assert.equal(watch.isFollowing, false, 'the watch beside the list has failed');
+  pages.resolve(undefined);
+  await clock.advance(0);
+  assert.deepEqual(state(), ['n1', 'new']);
+});
+
+test('ListWatch counts a list as routine for two minutes', async (t) => {
+  const { cluster, clock, watch, start } = setUp(t, 1);
+  await start();
+  cluster.intercept = (_, signal) => once(signal, 'abort');
+  cluster.expire(path);
+  await clock.advance(119_000);
+  assert.equal(watch.isFollowing, true);
+  await clock.advance(2_000);
+  assert.equal(watch.isFollowing, false);
+});

@@ -1,6 +1,7 @@
 import { Backoff } from '../clock/backoff.ts';
 import type { Clock } from '../clock/clock.ts';
 import { hasCode } from '../errors/spiffe-error.ts';
+import { repeat } from '../lifecycle/repeat.ts';
 import { isJsonObject } from '../text/json-object.ts';
 import { KubeApiError, type KubeClient } from './kube-client.ts';
 import { isKubeObject, keyOfObject, type KubeObject } from './kube-object.ts';
@@ -22,11 +23,17 @@ interface ListWatchOptions {
   readonly onState: () => void;
 }
 
+interface WatchHooks {
+  readonly onOpen?: () => void;
+  /** Called before the consumer gets the event. A bookmark has no key. */
+  readonly onEvent: (version: string | undefined, key: string | undefined) => void;
+}
+
 /**
  * Lists and watches one collection. Lists in pages, watches from the list's version, resumes at the
  * last event or bookmark, and lists again when that version has expired. Stores only keys. Reports
  * a deletion after a DELETED event or a complete list without the object, never after a partial
- * list.
+ * list. While it lists again, it also watches, so that no change waits for the last page.
  */
 export class ListWatch {
   readonly #options: ListWatchOptions;
@@ -37,6 +44,8 @@ export class ListWatch {
   #isComplete = false;
   #failure: unknown;
   #unservedSinceMs = Infinity;
+  #failedMs = -Infinity;
+  #routineUntilMs = -Infinity;
 
   constructor(options: ListWatchOptions) {
     this.#options = options;
@@ -45,6 +54,14 @@ export class ListWatch {
   /** True while the consumer has every object and a watch is delivering changes. */
   get isComplete(): boolean {
     return this.#isComplete;
+  }
+
+  /**
+   * Like `isComplete`, but also true during a routine list: one that follows no outage and does not take long. The consumer
+   * then gets new changes at once, and lacks only those from between the last watch and the start of the list.
+   */
+  get isFollowing(): boolean {
+    return this.#isComplete || this.#options.clock.monotonic() < this.#routineUntilMs;
   }
 
   /** The error of the last attempt; undefined once an attempt succeeds. */
@@ -74,7 +91,13 @@ export class ListWatch {
       const startedMs = clock.monotonic();
       try {
         if (this.#version === undefined) await this.#list(attempt.signal);
-        await this.#watch(attempt);
+        await this.#watch(attempt, this.#version ?? '', {
+          onOpen: () => {
+            this.#unservedSinceMs = Infinity;
+            this.#setState(true, undefined);
+          },
+          onEvent: (version) => (this.#version = version),
+        });
       } catch (error) {
         if (attempt.signal.reason === restart) continue;
         this.#failed(attempt.signal.reason ?? error);
@@ -85,26 +108,49 @@ export class ListWatch {
   }
 
   async #list(signal: AbortSignal): Promise<void> {
-    const { client, path } = this.#options;
-    const gone = new Set(this.#keys);
-    for (let next = ''; ;) {
+    const { client, clock, path } = this.#options;
+    const getPage = async (next: string) => {
       const query = `limit=${this.#pageSize}${next && `&continue=${encodeURIComponent(next)}`}`;
       const page = parsePage(await client.get(`${path}?${query}`, signal, this.#accept('List')));
       signal.throwIfAborted();
-      for (const object of page.items) {
-        const key = keyOfObject(object);
-        gone.delete(key);
-        this.#emit(key, object);
+      return page;
+    };
+    const gone = new Set(this.#keys);
+    let page = await getPage('');
+    // All pages show the collection at one version, so an event after that version is newer than any page.
+    let { version } = page;
+    const newer = new Set<string>();
+    const meanwhile = new AbortController();
+    const onEvent: WatchHooks['onEvent'] = (latest = version, key) => {
+      version = latest;
+      if (key !== undefined) newer.add(key);
+    };
+    // The watch after the list meets a failure of this one again, and reports it.
+    if (page.next !== '' && gone.size > 0)
+      void repeat({ clock, everyMs: reopenMs, signal: meanwhile.signal }, () =>
+        this.#watch(meanwhile, version, { onEvent }),
+      )
+        .catch(() => undefined)
+        .finally(() => {
+          if (meanwhile.signal.reason !== restart) this.#routineUntilMs = -Infinity;
+        });
+    try {
+      for (; ; page = await getPage(page.next)) {
+        for (const object of page.items) {
+          const key = keyOfObject(object);
+          gone.delete(key);
+          if (!newer.has(key)) this.#emit(key, object);
+        }
+        if (page.next === '') break;
       }
-      next = page.next;
-      if (next !== '') continue;
-      this.#version = page.version;
-      for (const key of gone) this.#emit(key, undefined);
-      return;
+    } finally {
+      meanwhile.abort(restart);
     }
+    this.#version = version;
+    for (const key of gone.difference(newer)) this.#emit(key, undefined);
   }
 
-  async #watch(attempt: AbortController): Promise<void> {
+  async #watch(attempt: AbortController, version: string, hooks: WatchHooks): Promise<void> {
     const { client, clock, path } = this.#options;
     const { signal } = attempt;
     const giveUpAfter = (ms: number) =>
@@ -116,17 +162,16 @@ export class ListWatch {
       signal.throwIfAborted();
       cancel();
       cancel = giveUpAfter(watchSeconds * 1000 + openWithinMs);
-      this.#unservedSinceMs = Infinity;
-      this.#setState(true, undefined);
+      hooks.onOpen?.();
     };
-    const query = `watch=true&allowWatchBookmarks=true&timeoutSeconds=${watchSeconds}&resourceVersion=${encodeURIComponent(this.#version ?? '')}`;
+    const query = `watch=true&allowWatchBookmarks=true&timeoutSeconds=${watchSeconds}&resourceVersion=${encodeURIComponent(version)}`;
     try {
       for await (const event of client.watch(`${path}?${query}`, signal, {
         ...this.#accept(''),
         onOpen,
       })) {
         signal.throwIfAborted();
-        this.#apply(event);
+        this.#apply(event, hooks);
       }
       signal.throwIfAborted();
     } finally {
@@ -134,15 +179,15 @@ export class ListWatch {
     }
   }
 
-  #apply(event: unknown): void {
+  #apply(event: unknown, { onEvent }: WatchHooks): void {
     const { type, object } = isJsonObject(event) ? event : {};
     if (type === 'ERROR' && isJsonObject(object)) {
       throw new KubeApiError(Number(object['code']), String(object['message']));
     }
     if (!isKubeObject(object)) throw new KubeApiError(undefined, 'a watch event has no object');
-    this.#version = object.metadata.resourceVersion;
-    if (type === 'BOOKMARK') return;
-    this.#emit(keyOfObject(object), type === 'DELETED' ? undefined : object);
+    const key = type === 'BOOKMARK' ? undefined : keyOfObject(object);
+    onEvent(object.metadata.resourceVersion, key);
+    if (key !== undefined) this.#emit(key, type === 'DELETED' ? undefined : object);
   }
 
   #emit(key: string, object: KubeObject | undefined): void {
@@ -168,6 +213,11 @@ export class ListWatch {
   }
 
   #setState(isComplete: boolean, failure: unknown): void {
+    const nowMs = this.#options.clock.monotonic();
+    if (failure !== undefined) this.#failedMs = nowMs;
+    // An expired watch opens before it fails, so `#isComplete` alone does not rule out an outage.
+    if (nowMs - this.#failedMs < afterOutageMs) this.#routineUntilMs = -Infinity;
+    else if (this.#isComplete) this.#routineUntilMs = nowMs + maxRoutineListMs;
     if (isComplete === this.#isComplete && failure === this.#failure) return;
     this.#isComplete = isComplete;
     this.#failure = failure;
@@ -204,4 +254,7 @@ const openWithinMs = 8_000;
  * were deleted.
  */
 const deletedAfterMs = 120_000;
+const reopenMs = 50;
+const afterOutageMs = 30_000;
+const maxRoutineListMs = 120_000;
 const maxBackoffMs = 5_000;

@@ -14,6 +14,7 @@ export class FakeCluster {
   #history: { path: string; type: string; object: KubeObject }[] = [];
   #version = 1;
   #oldestVersion = 0;
+  readonly #expiredAt = new Map<string, number>();
 
   find(path: string, key: string): KubeObject | undefined {
     return this.#objects.get(path)?.get(key);
@@ -50,6 +51,12 @@ export class FakeCluster {
     this.#oldestVersion = this.#version;
   }
 
+  /** Makes the watches of one collection fail with 410 Gone, also those that resume later. */
+  expire(path: string): void {
+    this.#expiredAt.set(path, ++this.#version);
+    this.#watches.emit(path, expired);
+  }
+
   /** Breaks all watches and refuses requests until `intercept` is cleared. */
   goAway(): void {
     const error = new KubeApiError(undefined, 'connection refused');
@@ -80,8 +87,8 @@ export class FakeCluster {
     const { pathname, searchParams } = await this.#admit(path, signal);
     const since = Number(searchParams.get('resourceVersion'));
     options.onOpen?.();
-    if (since < this.#oldestVersion) {
-      yield { type: 'ERROR', object: { code: 410, message: 'too old resource version' } };
+    if (since < Math.max(this.#oldestVersion, this.#expiredAt.get(pathname) ?? 0)) {
+      yield expired;
       return;
     }
     const live = on(this.#watches, pathname, { signal });
@@ -127,3 +134,5 @@ export class FakeCluster {
     return object;
   }
 }
+
+const expired = { type: 'ERROR', object: { code: 410, message: 'too old resource version' } };
