@@ -6,3 +6,8 @@ export function ownCommand(): string[] {
 export function isRoot(): boolean {
   return process.getuid?.() === 0;
 }
+
+/** Returns the memory limit of this process's cgroup; 0 or a huge number if there is none. */
+export function memoryLimitBytes(): number {
+  return process.constrainedMemory();
+}

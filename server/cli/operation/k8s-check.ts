@@ -1,5 +1,7 @@
 import { createK8sCheck } from '../../../common/cli/k8s-check.ts';
+import { memoryLimitBytes } from '../../../common/process/own-process.ts';
 import { checkMesh } from '../../mesh/check.ts';
+import { checkMemory } from '../../mesh/memory-check.ts';
 import { checkNodes } from '../../mesh/nodes/node-check.ts';
 import { checkPolicyCrd, policyRights } from '../../mesh/policy/install-check.ts';
 import { registrarRights } from '../../registrar/needed-rights.ts';
@@ -32,6 +34,7 @@ export const k8sCheck = createK8sCheck(configFlags, async (flags, io) => {
                 ...(await checkMesh(cluster, api, host.clock.now(), host.signal)),
                 ...(await checkNodes(cluster, api, host.signal)),
                 await checkPolicyCrd(cluster, api, host.signal),
+                ...(await checkMemory(cluster, api, memoryLimitBytes(), host.signal)),
               ]
             : [],
       }),
