@@ -8,6 +8,7 @@ function startCounts(t: TestContext) {
   const clock = new FakeClock();
   const server = {
     run: 'first',
+    routine: [] as number[],
     got: [] as { count: number; added: number; overflowed: boolean }[],
   };
   const counts = new ConnectionCounts({
@@ -16,7 +17,11 @@ function startCounts(t: TestContext) {
     report: (totals) => {
       if (server.run === '') return Promise.reject(new Error('down'));
       server.got.push(...totals);
-      return Promise.resolve(server.run);
+      return Promise.resolve({
+        server_run: server.run,
+        routine: server.routine,
+        routine_delay_ms: 60_000,
+      });
     },
   });
   const ending = new AbortController();
@@ -29,7 +34,7 @@ function startCounts(t: TestContext) {
     await clock.advance(11_000);
     return server.got.splice(0);
   };
-  return { server, reportAfter, counts, empty };
+  return { server, reportAfter, counts, empty, clock };
 }
 
 test('ConnectionCounts reports each connection as added once, through an outage and a change of server', async (t) => {
@@ -70,4 +75,21 @@ test('ConnectionCounts keeps the requests of a caller apart, up to a limit', asy
     });
   const totals = await reportAfter([]);
   assert.deepEqual([totals.length, totals.at(-1)?.count, totals[0]?.overflowed], [33, 268, false]);
+});
+
+test('ConnectionCounts delays only the totals that the server calls routine, and loses none of their connections', async (t) => {
+  const { server, reportAfter, counts, empty, clock } = startCounts(t);
+  server.routine = [0];
+  await reportAfter([80, 81]);
+  for (const port of [80, 80, 81, 82])
+    counts.add({ ...empty, pod: 'a', outcome: 'mtls', port, count: 1 });
+  await clock.advance(5_000);
+  assert.deepEqual(
+    server.got.splice(0).map(({ count }) => count),
+    [2, 1],
+  );
+  await clock.advance(40_000);
+  assert.equal(server.got.length, 0);
+  await clock.advance(10_000);
+  assert.partialDeepStrictEqual(server.got, [{ port: 80, count: 3, added: 2 }]);
 });

@@ -18,6 +18,8 @@ interface Tally {
   total: ConnectionTotal;
   /** The newest total that a server acknowledged, and which server process that was. */
   acknowledged?: { readonly total: ConnectionTotal; readonly serverRun: string };
+  /** Until then, further connections need no report. */
+  delayedUntilMs?: number;
 }
 
 interface PodTallies {
@@ -28,9 +30,15 @@ interface PodTallies {
   droppedReported: number;
 }
 
+/** See `ReportConnectionsResponse`. */
+interface Receipt {
+  readonly server_run: string;
+  readonly routine?: readonly number[];
+  readonly routine_delay_ms?: number;
+}
+
 interface ConnectionCountsOptions {
-  /** Resolves with the name of the server process that accepted the totals. */
-  readonly report: (totals: readonly ReportedTotal[], signal: AbortSignal) => Promise<string>;
+  readonly report: (totals: readonly ReportedTotal[], signal: AbortSignal) => Promise<Receipt>;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -42,6 +50,7 @@ export class ConnectionCounts {
   /** By pod, so that one busy pod cannot push out the others. */
   readonly #pods = new RecentPods<PodTallies>(maxPods);
   #serverRun: string | undefined;
+  #isNewConnection = false;
 
   constructor(options: ConnectionCountsOptions) {
     this.#options = options;
@@ -70,6 +79,7 @@ export class ConnectionCounts {
 
   /** Triggers a report, because a new connection may lead to a server that has none of the totals. */
   connected(): void {
+    this.#isNewConnection = true;
     if (this.#pods.size > 0) this.#alarm.ring();
   }
 
@@ -79,20 +89,26 @@ export class ConnectionCounts {
       await this.#alarm.wait(foreverMs, signal);
       await this.#report(signal).catch((error: unknown) => {
         log.debug('Failed to report connections', { error });
-        this.#alarm.ring();
+        this.connected();
       });
       await clock.sleep(minReportIntervalMs, signal);
     }
   }
 
   async #report(signal: AbortSignal): Promise<void> {
-    const isDue = ({ total, acknowledged }: Tally) =>
+    const nowMs = this.#options.clock.monotonic();
+    const isUnreported = ({ total, acknowledged }: Tally) =>
       acknowledged?.total !== total || acknowledged.serverRun !== this.#serverRun;
-    const due = [...this.#pods.values()].flatMap((pod) =>
+    const unreported = [...this.#pods.values()].flatMap((pod) =>
       [...pod.tallies.values()]
-        .filter(isDue)
+        .filter(isUnreported)
         .map((tally) => ({ pod, tally, total: tally.total, dropped: pod.dropped })),
     );
+    const due = unreported.filter(({ tally }) => (tally.delayedUntilMs ?? nowMs) <= nowMs);
+    if (due.length < unreported.length) this.#alarm.ring();
+    // An empty report finds out which server a new connection leads to.
+    if (due.length === 0 && !this.#isNewConnection) return;
+    this.#isNewConnection = false;
     do {
       const page = due.splice(0, pageSize);
       const totals = page.map(({ pod, tally, total, dropped }) => ({
@@ -100,10 +116,13 @@ export class ConnectionCounts {
         added: total.count - (tally.acknowledged?.total.count ?? 0),
         overflowed: dropped > pod.droppedReported,
       }));
-      const serverRun = await this.#options.report(totals, signal);
+      const receipt = await this.#options.report(totals, signal);
+      const { server_run: serverRun, routine_delay_ms: delayMs = 0 } = receipt;
+      const routine = new Set(receipt.routine);
       if (serverRun !== (this.#serverRun ?? serverRun)) this.#alarm.ring();
       this.#serverRun = serverRun;
-      for (const { pod, tally, total, dropped } of page) {
+      for (const [index, { pod, tally, total, dropped }] of page.entries()) {
+        tally.delayedUntilMs = nowMs + (routine.has(index) ? delayMs : 0);
         tally.acknowledged = { total, serverRun };
         pod.droppedReported = dropped;
       }

@@ -30,10 +30,10 @@ test('TableMirror applies only complete changes, and keeps its table through a o
   const mirror = new TableMirror({
     clock,
     log,
-    watch: (held, onChange) =>
+    watch: (request, onChange) =>
       new Promise((_, reject) => {
         open = {
-          held,
+          held: request.version ?? '',
           send: (rows, version, all = false) =>
             onChange(codec.decode(codec.encode({ rows, version, replaces_all: all }).finish())),
           fail: () => reject(new Error('unreachable')),
@@ -95,7 +95,7 @@ function startCounts(t: TestContext) {
   const report = async (totals: readonly ConnectionTotal[]) => {
     if (server.run === '') throw new Error('unreachable');
     server.got.push(...totals);
-    return server.run;
+    return { server_run: server.run };
   };
   const counts = new ConnectionCounts({ clock, log, report });
   run(t, counts);

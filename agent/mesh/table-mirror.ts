@@ -6,12 +6,13 @@ import type { Clock } from '../../common/clock/clock.ts';
 import { hasCode } from '../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import { staleKey, Table, type Row } from '../../mesh/destinations/table.ts';
-import type { TableChange } from '../../common/rpc/services/server-mesh.ts';
+import type { Init } from '../../common/rpc/contract.ts';
+import type { TableChange, WatchTableRequest } from '../../common/rpc/services/server-mesh.ts';
 
 interface TableMirrorOptions {
   /** Resolves when the server ends the watch. */
   readonly watch: (
-    version: string,
+    request: Init<WatchTableRequest>,
     onChange: (change: TableChange) => void,
     signal: AbortSignal,
   ) => Promise<void>;
@@ -72,7 +73,7 @@ export class TableMirror {
       await this.#alarm.wait(pauseMs, signal);
       const attempt = (this.#attempt = new AbortController());
       try {
-        await watch(this.table.version, this.#receiver(backoff), attempt.signal);
+        await watch(watchRequestOf(this.table), this.#receiver(backoff), attempt.signal);
         pauseMs = backoff.next();
       } catch (error) {
         if (attempt.signal.aborted) continue;
@@ -93,15 +94,11 @@ export class TableMirror {
 
   #receiver(backoff: Backoff): (change: TableChange) => void {
     const { table } = this;
-    const rows = new Map<string, Row>();
+    const receive = createReceiver(table);
     let wasStale: boolean | undefined;
     return (change) => {
-      if (change.replaces_all) for (const key of table.keys()) rows.set(key, { key });
-      for (const row of change.rows) rows.set(row.key, row);
-      if (change.version === '') return;
       const shouldLog = this.#isFailing || table.version === '';
-      table.change(rows.values());
-      rows.clear();
+      if (!receive(change)) return;
       backoff.reset();
       this.#isFailing = false;
       if (this.isStale) this.#outdatedSinceMs ??= this.#options.clock.monotonic();
@@ -111,6 +108,27 @@ export class TableMirror {
       if (shouldLog) this.#options.log.info('The mesh table is complete', { count: table.size });
     };
   }
+}
+
+/** Returns a function that applies the messages of one watch to the table. It returns false while a change is incomplete. */
+export function createReceiver(table: Table): (change: TableChange) => boolean {
+  const rows = new Map<string, Row>();
+  return (change) => {
+    if (change.replaces_all) for (const key of table.keys()) rows.set(key, { key });
+    for (const bucket of change.replaces_buckets)
+      for (const key of table.buckets.keysOf(bucket)) rows.set(key, { key });
+    for (const row of change.rows) rows.set(row.key, row);
+    if (change.version === '') return false;
+    table.change(rows.values());
+    rows.clear();
+    return true;
+  };
+}
+
+/** Describes the agent's table to a server. */
+export function watchRequestOf({ version, buckets }: Table): Init<WatchTableRequest> {
+  const digests = version !== '' && { bucket_digests: Buffer.from(buckets.digests) };
+  return { version, knows_shared_rows: true, ...digests };
 }
 
 const longPauseMs = 60_000;

@@ -21,15 +21,14 @@ export function startMesh(
   const { client } = server;
   const log = context.log.child({ subsystem_name: 'mesh' });
   const mirror = new TableMirror({
-    watch: (version, onChange, signal) =>
-      client.watch(meshService.WatchTable, { version }, onChange, signal),
+    watch: (request, onChange, signal) =>
+      client.watch(meshService.WatchTable, request, onChange, signal),
     onRenewed: () => reporter.repeat(),
     clock,
     log,
   });
   const connections = new ConnectionCounts({
-    report: async (totals, signal) =>
-      (await client.call(meshService.ReportConnections, { totals }, signal)).server_run,
+    report: (totals, signal) => client.call(meshService.ReportConnections, { totals }, signal),
     clock,
     log,
   });

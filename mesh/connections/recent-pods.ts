@@ -49,6 +49,8 @@ export class RecentPods<T> {
   }
 
   #evict(oldestFirst: Iterable<string>, isFull: () => boolean): void {
+    // Finding the first key skips over all recently deleted ones.
+    if (!isFull()) return;
     for (const pod of oldestFirst) {
       if (!isFull()) return;
       this.#delete(pod);

@@ -108,3 +108,55 @@ test("Directory.planFor bounds the pools, and prefers those of the sidecar's own
   const { pooled } = new Directory(table, () => undefined).planFor('shop');
   assert.deepEqual([pooled.length, pooled.includes('10.96.1.1:80')], [maxPools, true]);
 });
+
+for (const size of [300, 3_000]) {
+  test(`Directory computes no plan for a headless pod or a Service of another namespace, among ${size} Services`, () => {
+    const { table, directory, changes } = directoryOf([
+      podRowOf('10.0.0.1', 'db'),
+      ...Array.from({ length: size }, (_, at) =>
+        rowOf(`10.96.${at >> 7}.${at & 127}`, 80, ['a'], 'other'),
+      ),
+    ]);
+    const plan = directory.planFor('bank');
+    table.change([podRowOf('10.0.0.2', 'db'), rowOf('10.0.0.2', 80, ['db'])]);
+    table.change([rowOf('10.96.0.200', 80, ['db'])]);
+    assert.equal(directory.planFor('bank'), plan);
+    assert.deepEqual(changes, [true, false, false]);
+  });
+}
+
+test('Directory names the address of a changed Service, so that the sidecars that fetched it get the change', () => {
+  const { table } = directoryOf([rowOf('10.96.0.1', 80, ['a'])]);
+  const named: boolean[] = [];
+  new Directory(table, (keys) => named.push(keys.includes(podKey('10.96.0.1'))));
+  table.change([rowOf('10.96.0.1', 80, ['b'])]);
+  table.change([{ key: '10.96.0.1_80' }]);
+  assert.deepEqual(named, [true, true]);
+});
+
+test('Directory keeps a plan only while it prefetches the same as a new one and covers every Service, through random changes', () => {
+  const below = seededRandom(2);
+  const random = (at: number) =>
+    rowOf(`10.96.${at % 90}.${Math.floor(at / 90)}`, 80, ['a'], below(2) === 0 ? 'shop' : 'bank', {
+      is_pooled: below(20) === 0,
+    });
+  const { table, directory } = directoryOf(
+    Array.from({ length: maxPrefetched }, (_, at) => random(at)),
+  );
+  for (let step = 0; step < 150; step++) {
+    const row = random(below(400));
+    table.change([below(5) < 2 ? { key: row.key } : row]);
+    const rows = [...table.keys()].map((key) => table.get(key)!);
+    const plan = directory.planFor('shop');
+    assert.deepEqual(
+      { ...directoryOf(rows).directory.planFor('shop'), onDemand: plan.onDemand },
+      plan,
+    );
+    const prefixes = [...plan.prefetched, ...plan.onDemand];
+    assert.ok(
+      rows.every((one) =>
+        prefixes.some((start) => `${one.destination?.address}:80`.startsWith(start)),
+      ),
+    );
+  }
+});

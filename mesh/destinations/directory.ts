@@ -1,7 +1,15 @@
 import { hostAndPort } from '../../common/text/host-port.ts';
 import { hasPort, parsePortsText } from '../sidecar/sidecar.ts';
 import { addressPrefix, coveringPrefixes, networkPrefix } from './address-prefixes.ts';
-import { destinationKey, podKey, policyKey, type Destination, type Table } from './table.ts';
+import {
+  destinationKey,
+  isSharedKey,
+  podKey,
+  policyKey,
+  scopeKey,
+  type Destination,
+  type Table,
+} from './table.ts';
 
 /** How the sidecars of one namespace learn about Services. */
 interface ServicePlan {
@@ -11,6 +19,12 @@ interface ServicePlan {
   readonly onDemand: readonly string[];
   /** `ADDRESS:PORT` of the destinations whose HTTP requests are pooled. */
   readonly pooled: readonly string[];
+}
+
+interface CachedPlan {
+  readonly plan: ServicePlan;
+  /** The number of destinations in the namespace's scope. */
+  count: number;
 }
 
 /** Each destination that is prefetched costs a sidecar about 45 KiB. */
@@ -23,20 +37,30 @@ const maxPrefetchedIds = 64;
 /** A pool costs as much as a prefetched destination. Those of the sidecar's own namespace come first, and the rest are called without one. */
 export const maxPools = 64;
 
-/** Indexes the mesh destination table for a node's sidecars. A pod change takes constant time, unless a headless Service selects the pod. */
+/** Indexes the mesh destination table for a node's sidecars. A change discards only the plans that it affects. */
 export class Directory {
   readonly #table: Table;
   readonly #destinations = new Map<string, Destination>();
-  readonly #plans = new Map<string, ServicePlan>();
+  readonly #plans = new Map<string, CachedPlan>();
   /** By network prefix: the keys of the pod addresses in it. */
   readonly #networks = new Map<string, Set<string>>();
   #podNetworks: readonly string[] | undefined;
 
-  /** Calls `onChange` after each change. `concernsAll` is false if only single pods or policies changed. */
+  /**
+   * Calls `onChange` after each change. `concernsAll` is false if only policies changed, or addresses that sidecars fetch on
+   * demand. `keys` has the `podKey` of each such address, also of a Service's.
+   */
   constructor(table: Table, onChange: (keys: readonly string[], concernsAll: boolean) => void) {
     this.#table = table;
     this.#index([...table.keys()]);
-    table.follow((keys) => onChange(keys, this.#index(keys)));
+    let isFirst = table.version === '';
+    table.follow((keys) => {
+      const addresses = keys.flatMap(
+        (key) => (table.getStored(key)?.destination ?? this.#destinations.get(key))?.address ?? [],
+      );
+      onChange([...keys, ...addresses.map(podKey)], this.#index(keys) || isFirst);
+      isFirst = false;
+    });
   }
 
   /** The prefixes that cover the addresses of all pods with a sidecar. */
@@ -63,12 +87,12 @@ export class Directory {
   }
 
   planFor(namespace: string): ServicePlan {
-    const plan = this.#plans.get(namespace) ?? this.#plan(namespace);
-    this.#plans.set(namespace, plan);
-    return plan;
+    const cached = this.#plans.get(namespace) ?? this.#plan(namespace);
+    this.#plans.set(namespace, cached);
+    return cached.plan;
   }
 
-  #plan(namespace: string): ServicePlan {
+  #plan(namespace: string): CachedPlan {
     const all = [
       ...this.#destinations.values().filter((one) => this.#table.isInScope(namespace, one)),
     ];
@@ -84,7 +108,7 @@ export class Directory {
         ? all.filter(isAffordable)
         : all.filter(isOwn).slice(0, maxPrefetchedOfNamespace),
     );
-    return {
+    const plan = {
       prefetched: [...prefetched].map(nameOf).sort(),
       pooled: pooled.slice(0, maxPools).map(nameOf).sort(),
       onDemand: coveringPrefixes(
@@ -94,22 +118,50 @@ export class Directory {
           .map(({ address }) => addressPrefix(address)),
       ),
     };
+    return { plan, count: all.length };
   }
 
   #index(keys: readonly string[]): boolean {
-    // The first change of an empty table has no keys.
-    let concernsAll = keys.length === 0;
-    for (const key of keys) {
-      if (key.startsWith(podKey(''))) concernsAll = this.#indexPod(key) || concernsAll;
-      else if (!key.startsWith(policyKey(''))) {
-        const destination = this.#table.get(key)?.destination;
-        if (destination) this.#destinations.set(key, destination);
-        else this.#destinations.delete(key);
-        this.#plans.clear();
-        concernsAll = true;
-      }
-    }
+    let concernsAll = false;
+    for (const key of keys) concernsAll = this.#indexRow(key) || concernsAll;
     return concernsAll;
+  }
+
+  #indexRow(key: string): boolean {
+    if (key.startsWith(podKey(''))) return this.#indexPod(key);
+    if (key.startsWith(policyKey('')) || isSharedKey(key)) return false;
+    if (key.startsWith(scopeKey(''))) this.#plans.delete(key.slice(scopeKey('').length));
+    const before = this.#destinations.get(key);
+    const after = this.#table.get(key)?.destination ?? undefined;
+    if (after !== undefined) this.#destinations.set(key, after);
+    else if (!this.#destinations.delete(key)) return true;
+
+    const { size } = this.#plans;
+    for (const [namespace, cached] of this.#plans) {
+      const [old, fresh] = [before, after].map((one) =>
+        one && this.#table.isInScope(namespace, one) ? one : undefined,
+      );
+      const count = cached.count + Number(fresh !== undefined) - Number(old !== undefined);
+      const isSmall = Math.min(count, cached.count) <= maxPrefetched;
+      cached.count = count;
+      if (
+        (old &&
+          (isSmall ||
+            (fresh && fresh.namespace !== old.namespace) ||
+            isNamedIn(cached.plan, old))) ||
+        (fresh && (isSmall || !this.#isCovered(namespace, cached.plan, fresh)))
+      )
+        this.#plans.delete(namespace);
+    }
+    return this.#plans.size < size;
+  }
+
+  /** Returns true if the plan of a large cluster needs no change for a new destination. */
+  #isCovered(namespace: string, plan: ServicePlan, one: Destination): boolean {
+    const hasRoom = plan.prefetched.length < maxPrefetchedOfNamespace;
+    if (one.is_pooled === true || (one.namespace === namespace && hasRoom)) return false;
+    const own = addressPrefix(one.address);
+    return this.hasPod(one.address) || plan.onDemand.some((prefix) => own.startsWith(prefix));
   }
 
   /** Returns true if a network appeared or disappeared. */
@@ -142,4 +194,13 @@ export function findPeers(
     !hasPort(parsePortsText(pod.plaintext_ports), port)
     ? pod.spiffe_ids
     : undefined;
+}
+
+function isNamedIn(plan: ServicePlan, { address, port }: Destination): boolean {
+  const name = hostAndPort(address, port);
+  return (
+    plan.prefetched.includes(name) ||
+    plan.pooled.includes(name) ||
+    plan.onDemand.includes(addressPrefix(address))
+  );
 }

@@ -2,8 +2,15 @@
 // policies. The server builds it and each agent mirrors it. Its version depends only on its rows, so all servers
 // agree on it.
 import { hash } from 'node:crypto';
-import type { ResolvedPolicy } from '../policy/decision.ts';
+import {
+  expandPolicies,
+  referencesOf,
+  type CallerSet,
+  type CompactPolicy,
+  type NamespacePolicies,
+} from '../policy/compact-policy.ts';
 import { contentOf } from '../policy/digest.ts';
+import { Buckets } from './buckets.ts';
 
 /** An address that sidecars call with mTLS, and the SPIFFE IDs that may answer there. */
 export interface Destination {
@@ -39,10 +46,8 @@ export interface Row {
   readonly pod?: PodAddress | null;
   /** The labels of a MeshWorkload, each as `KEY=VALUE`. */
   readonly workload?: { readonly labels: readonly string[] } | null;
-  readonly enforced?: {
-    readonly policies: readonly ResolvedPolicy[];
-    readonly audited?: readonly ResolvedPolicy[];
-  } | null;
+  readonly enforced?: NamespacePolicies | null;
+  readonly callers?: CallerSet | null;
   readonly all_sidecars_marked?: boolean;
   readonly is_stale?: boolean;
   readonly blocked_ids?: readonly string[];
@@ -84,10 +89,29 @@ export function policyKey(namespace: string): string {
   return `policy/${namespace}`;
 }
 
+export function clusterPolicyKey(name: string): string {
+  return `cluster-policy/${name}`;
+}
+
+export function callersKey(namespace: string): string {
+  return `callers/${namespace}`;
+}
+
+/** Returns true for a row that takes effect only through the policies that refer to it. */
+export function isSharedKey(key: string): boolean {
+  return key.startsWith(clusterPolicyKey('')) || key.startsWith(callersKey(''));
+}
+
+/** `storedKeys` are those of the changed rows. `keys` also has each row that was read with `get` and refers to one of them. */
+type Listener = (keys: readonly string[], storedKeys: readonly string[]) => void;
+
 /** The table of a cluster's mesh, as the server builds it and each agent mirrors it. */
 export class Table {
+  readonly buckets = new Buckets();
   readonly #rows = new Map<string, Row>();
-  readonly #listeners = new Set<(keys: readonly string[]) => void>();
+  /** The rows of policies that were read. Each comes after those to which it refers. */
+  readonly #expanded = new Map<string, { readonly row: Row; readonly references: Set<string> }>();
+  readonly #listeners = new Set<Listener>();
   #digest = 0n;
   #isComplete = false;
 
@@ -104,7 +128,20 @@ export class Table {
     return this.#rows.keys();
   }
 
+  /** Returns a row with its policies expanded. An agent so expands only those of its own sidecars' namespaces. */
   get(key: string): Row | undefined {
+    const stored = this.#rows.get(key);
+    if (!stored?.enforced) return stored;
+    const expanded = this.#expanded.get(key) ?? {
+      row: { key, enforced: expandPolicies(stored.enforced, (shared) => this.get(shared)) },
+      references: new Set(referencesOf(stored.enforced)),
+    };
+    this.#expanded.set(key, expanded);
+    return expanded.row;
+  }
+
+  /** Returns a row as it is sent, with its references to shared rows. */
+  getStored(key: string): Row | undefined {
     return this.#rows.get(key);
   }
 
@@ -120,7 +157,7 @@ export class Table {
   }
 
   /** Calls `listener` with the changed keys after each change. */
-  follow(listener: (keys: readonly string[]) => void): void {
+  follow(listener: Listener): void {
     this.#listeners.add(listener);
   }
 
@@ -129,16 +166,30 @@ export class Table {
     const keys: string[] = [];
     for (const row of rows) {
       const digest = digestOf(row);
-      const difference = digest ^ digestOf(this.get(row.key));
+      const difference = digest ^ digestOf(this.#rows.get(row.key));
       if (difference === 0n) continue;
       this.#digest ^= difference;
       if (digest === 0n) this.#rows.delete(row.key);
       else this.#rows.set(row.key, row);
+      this.#expanded.delete(row.key);
+      this.buckets.change(row.key, digest !== 0n, difference);
       keys.push(row.key);
     }
     if (this.#isComplete && keys.length === 0) return;
     this.#isComplete = true;
-    for (const listener of this.#listeners) listener(keys);
+    const affected = keys.some(isSharedKey) ? this.#dropExpansions(keys) : keys;
+    for (const listener of this.#listeners) listener(affected, keys);
+  }
+
+  /** Returns the changed keys, and those of the expansions that they made obsolete. */
+  #dropExpansions(keys: readonly string[]): string[] {
+    const affected = new Set(keys);
+    for (const [key, { references }] of this.#expanded) {
+      if (references.isDisjointFrom(affected)) continue;
+      this.#expanded.delete(key);
+      affected.add(key);
+    }
+    return [...affected];
   }
 
   /**
@@ -178,6 +229,7 @@ function digestOf(row: Row | undefined): bigint {
     pod,
     workload,
     enforced,
+    callers,
     all_sidecars_marked: isMarked,
     is_stale: isStale,
     blocked_ids: blocked = [],
@@ -188,13 +240,14 @@ function digestOf(row: Row | undefined): bigint {
     !pod &&
     !workload &&
     !enforced &&
+    !callers &&
     isMarked !== true &&
     isStale !== true &&
     blocked.length === 0
   )
     return 0n;
   const policies = [enforced?.policies ?? [], enforced?.audited ?? []].map((list) =>
-    list.map((one) => (one.generation ? [...contentOf(one), one.generation] : contentOf(one))),
+    list.map(fieldsOf),
   );
   const text = JSON.stringify([
     key,
@@ -207,6 +260,19 @@ function digestOf(row: Row | undefined): bigint {
     ...(destination?.is_pooled === true ? [true] : []),
     ...(destination?.alpn ?? []),
     ...blocked,
+    ...(callers?.ids ?? []),
   ]);
   return BigInt(`0x${hash('sha256', text).slice(0, 32)}`);
+}
+
+/** A field that earlier releases lack counts only when it is set, so that their agents compute the same version. */
+function fieldsOf(policy: CompactPolicy): unknown[] {
+  const { generation, rules, shared, local_callers: local = [] } = policy;
+  const sets = rules.map((rule) => rule.caller_sets ?? []);
+  return [
+    ...contentOf(policy),
+    ...(generation ? [generation] : []),
+    ...(shared ? [shared, local.map(({ ids }) => ids)] : []),
+    ...(sets.some((keys) => keys.length > 0) ? [sets] : []),
+  ];
 }

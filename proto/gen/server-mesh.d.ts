@@ -10,6 +10,15 @@ export namespace sigil {
          * Of the table that the agent has. Equal tables have equal versions on all servers.
          */
         version: string;
+        /**
+         * The agent follows references to shared rows. Any other agent gets each namespace's policies in full.
+         */
+        knows_shared_rows: boolean;
+        /**
+         * Eight bytes for each of the 2,048 buckets of the agent's table; see mesh/destinations/buckets.ts.
+         * A server that does not know the version sends the buckets that differ. With any other length, it sends the whole table.
+         */
+        bucket_digests: Uint8Array;
         static encode(message: Init<WatchTableRequest>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): WatchTableRequest;
       }
@@ -22,8 +31,15 @@ export namespace sigil {
          * The change is a whole table: rows that it does not name are gone.
          */
         replaces_all: boolean;
+        /**
+         * Of two rows with one key, the later one counts.
+         */
         rows: sigil.server.v1.TableRow[];
         version: string;
+        /**
+         * Like replaces_all, for these buckets only.
+         */
+        replaces_buckets: number[];
         static encode(message: Init<TableChange>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): TableChange;
       }
@@ -50,8 +66,18 @@ export namespace sigil {
          * The SPIFFE IDs that every sidecar refuses.
          */
         blocked_ids: string[];
+        /**
+         * A shared row: the SPIFFE IDs of a namespace that a rule allows.
+         */
+        callers: sigil.server.v1.CallerSet | null;
         static encode(message: Init<TableRow>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): TableRow;
+      }
+      class CallerSet {
+        constructor(properties?: Init<CallerSet>);
+        ids: string[];
+        static encode(message: Init<CallerSet>, writer?: Writer): Writer;
+        static decode(bytes: Uint8Array, length?: number): CallerSet;
       }
       /**
        * The labels of a MeshWorkload, by which policies select it. An agent knows those of a pod from the kubelet.
@@ -105,6 +131,14 @@ export namespace sigil {
          * Of the resource; 0 for a policy from a file.
          */
         generation: number;
+        /**
+         * For a ClusterMeshPolicy: the key of the shared row whose only policy takes the place of this one.
+         */
+        shared: string;
+        /**
+         * For each rule of that policy, the further callers that it allows in this namespace.
+         */
+        local_callers: sigil.server.v1.CallerSet[];
         static encode(message: Init<ResolvedPolicy>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): ResolvedPolicy;
       }
@@ -134,6 +168,10 @@ export namespace sigil {
          */
         http: sigil.server.v1.RequestRule[];
         port_ranges: sigil.server.v1.PortSpan[];
+        /**
+         * The keys of shared rows with further callers.
+         */
+        caller_sets: string[];
         static encode(message: Init<ResolvedRule>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): ResolvedRule;
       }
@@ -202,6 +240,14 @@ export namespace sigil {
          * Differs for each server process. When it changes, the agent reports all totals again.
          */
         server_run: string;
+        /**
+         * The indexes of the request's totals that are mTLS, and that no policy denies or would deny.
+         */
+        routine: number[];
+        /**
+         * How long further connections of those totals may wait for their report.
+         */
+        routine_delay_ms: number;
         static encode(message: Init<ReportConnectionsResponse>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): ReportConnectionsResponse;
       }

@@ -28,6 +28,8 @@ export const sigil = $root.sigil = (() => {
                 };
 
                 WatchTableRequest.prototype.version = "";
+                WatchTableRequest.prototype.knows_shared_rows = false;
+                WatchTableRequest.prototype.bucket_digests = $util.newBuffer([]);
 
                 WatchTableRequest.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -38,6 +40,10 @@ export const sigil = $root.sigil = (() => {
                         throw $Error("max depth exceeded");
                     if (message.version != null && $Object.hasOwnProperty.call(message, "version") && message.version !== "")
                         writer.uint32(10).string(message.version);
+                    if (message.knows_shared_rows != null && $Object.hasOwnProperty.call(message, "knows_shared_rows") && message.knows_shared_rows !== false)
+                        writer.uint32(16).bool(message.knows_shared_rows);
+                    if (message.bucket_digests != null && $Object.hasOwnProperty.call(message, "bucket_digests") && message.bucket_digests.length)
+                        writer.uint32(26).bytes(message.bucket_digests);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -80,6 +86,24 @@ export const sigil = $root.sigil = (() => {
                                     delete message.version;
                                 continue;
                             }
+                        case 2: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.knows_shared_rows = value;
+                                else
+                                    delete message.knows_shared_rows;
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.bytes()).length)
+                                    message.bucket_digests = value;
+                                else
+                                    delete message.bucket_digests;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -104,6 +128,7 @@ export const sigil = $root.sigil = (() => {
 
                 const TableChange = function (properties) {
                     this.rows = [];
+                    this.replaces_buckets = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -113,6 +138,7 @@ export const sigil = $root.sigil = (() => {
                 TableChange.prototype.replaces_all = false;
                 TableChange.prototype.rows = $util.emptyArray;
                 TableChange.prototype.version = "";
+                TableChange.prototype.replaces_buckets = $util.emptyArray;
 
                 TableChange.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -128,6 +154,8 @@ export const sigil = $root.sigil = (() => {
                             $root.sigil.server.v1.TableRow.encode(message.rows[i], writer.uint32(18).fork(), _depth + 1).ldelim();
                     if (message.version != null && $Object.hasOwnProperty.call(message, "version") && message.version !== "")
                         writer.uint32(26).string(message.version);
+                    if (message.replaces_buckets != null && message.replaces_buckets.length)
+                        writer.uint32(34).uint32s(message.replaces_buckets);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -187,6 +215,20 @@ export const sigil = $root.sigil = (() => {
                                     delete message.version;
                                 continue;
                             }
+                        case 4: {
+                                if (wireType === 2) {
+                                    if (!(message.replaces_buckets && message.replaces_buckets.length))
+                                        message.replaces_buckets = [];
+                                    reader.uint32s(message.replaces_buckets);
+                                    continue;
+                                }
+                                if (wireType !== 0)
+                                    break;
+                                if (!(message.replaces_buckets && message.replaces_buckets.length))
+                                    message.replaces_buckets = [];
+                                message.replaces_buckets.push(reader.uint32());
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -226,6 +268,7 @@ export const sigil = $root.sigil = (() => {
                 TableRow.prototype.is_stale = false;
                 TableRow.prototype.workload = null;
                 TableRow.prototype.blocked_ids = $util.emptyArray;
+                TableRow.prototype.callers = null;
 
                 TableRow.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -253,6 +296,8 @@ export const sigil = $root.sigil = (() => {
                     if (message.blocked_ids != null && message.blocked_ids.length)
                         for (let i = 0; i < message.blocked_ids.length; ++i)
                             writer.uint32(74).string(message.blocked_ids[i]);
+                    if (message.callers != null && $Object.hasOwnProperty.call(message, "callers"))
+                        $root.sigil.server.v1.CallerSet.encode(message.callers, writer.uint32(82).fork(), _depth + 1).ldelim();
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -351,6 +396,12 @@ export const sigil = $root.sigil = (() => {
                                 message.blocked_ids.push(reader.stringVerify());
                                 continue;
                             }
+                        case 10: {
+                                if (wireType !== 2)
+                                    break;
+                                message.callers = $root.sigil.server.v1.CallerSet.decode(reader, reader.size(), $undefined, _depth + 1, message.callers);
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -369,6 +420,89 @@ export const sigil = $root.sigil = (() => {
                 };
 
                 return TableRow;
+            })();
+
+            v1.CallerSet = (function() {
+
+                const CallerSet = function (properties) {
+                    this.ids = [];
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                CallerSet.prototype.ids = $util.emptyArray;
+
+                CallerSet.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.ids != null && message.ids.length)
+                        for (let i = 0; i < message.ids.length; ++i)
+                            writer.uint32(10).string(message.ids[i]);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                CallerSet.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.sigil.server.v1.CallerSet();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.ids && message.ids.length))
+                                    message.ids = [];
+                                message.ids.push(reader.stringVerify());
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                return CallerSet;
             })();
 
             v1.WorkloadLabels = (function() {
@@ -674,6 +808,7 @@ export const sigil = $root.sigil = (() => {
                 const ResolvedPolicy = function (properties) {
                     this.selector = [];
                     this.rules = [];
+                    this.local_callers = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -684,6 +819,8 @@ export const sigil = $root.sigil = (() => {
                 ResolvedPolicy.prototype.selector = $util.emptyArray;
                 ResolvedPolicy.prototype.rules = $util.emptyArray;
                 ResolvedPolicy.prototype.generation = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+                ResolvedPolicy.prototype.shared = "";
+                ResolvedPolicy.prototype.local_callers = $util.emptyArray;
 
                 ResolvedPolicy.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -702,6 +839,11 @@ export const sigil = $root.sigil = (() => {
                             $root.sigil.server.v1.ResolvedRule.encode(message.rules[i], writer.uint32(26).fork(), _depth + 1).ldelim();
                     if (message.generation != null && $Object.hasOwnProperty.call(message, "generation") && (typeof message.generation === "object" ? message.generation.low || message.generation.high : message.generation !== 0))
                         writer.uint32(32).uint64(message.generation);
+                    if (message.shared != null && $Object.hasOwnProperty.call(message, "shared") && message.shared !== "")
+                        writer.uint32(42).string(message.shared);
+                    if (message.local_callers != null && message.local_callers.length)
+                        for (let i = 0; i < message.local_callers.length; ++i)
+                            $root.sigil.server.v1.CallerSet.encode(message.local_callers[i], writer.uint32(50).fork(), _depth + 1).ldelim();
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -767,6 +909,23 @@ export const sigil = $root.sigil = (() => {
                                     message.generation = value;
                                 else
                                     delete message.generation;
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.shared = value;
+                                else
+                                    delete message.shared;
+                                continue;
+                            }
+                        case 6: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.local_callers && message.local_callers.length))
+                                    message.local_callers = [];
+                                message.local_callers.push($root.sigil.server.v1.CallerSet.decode(reader, reader.size(), $undefined, _depth + 1));
                                 continue;
                             }
                         }
@@ -903,6 +1062,7 @@ export const sigil = $root.sigil = (() => {
                     this.ports = [];
                     this.http = [];
                     this.port_ranges = [];
+                    this.caller_sets = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -913,6 +1073,7 @@ export const sigil = $root.sigil = (() => {
                 ResolvedRule.prototype.ports = $util.emptyArray;
                 ResolvedRule.prototype.http = $util.emptyArray;
                 ResolvedRule.prototype.port_ranges = $util.emptyArray;
+                ResolvedRule.prototype.caller_sets = $util.emptyArray;
 
                 ResolvedRule.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -932,6 +1093,9 @@ export const sigil = $root.sigil = (() => {
                     if (message.port_ranges != null && message.port_ranges.length)
                         for (let i = 0; i < message.port_ranges.length; ++i)
                             $root.sigil.server.v1.PortSpan.encode(message.port_ranges[i], writer.uint32(34).fork(), _depth + 1).ldelim();
+                    if (message.caller_sets != null && message.caller_sets.length)
+                        for (let i = 0; i < message.caller_sets.length; ++i)
+                            writer.uint32(42).string(message.caller_sets[i]);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -1001,6 +1165,14 @@ export const sigil = $root.sigil = (() => {
                                 if (!(message.port_ranges && message.port_ranges.length))
                                     message.port_ranges = [];
                                 message.port_ranges.push($root.sigil.server.v1.PortSpan.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.caller_sets && message.caller_sets.length))
+                                    message.caller_sets = [];
+                                message.caller_sets.push(reader.stringVerify());
                                 continue;
                             }
                         }
@@ -1537,6 +1709,7 @@ export const sigil = $root.sigil = (() => {
             v1.ReportConnectionsResponse = (function() {
 
                 const ReportConnectionsResponse = function (properties) {
+                    this.routine = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -1544,6 +1717,8 @@ export const sigil = $root.sigil = (() => {
                 };
 
                 ReportConnectionsResponse.prototype.server_run = "";
+                ReportConnectionsResponse.prototype.routine = $util.emptyArray;
+                ReportConnectionsResponse.prototype.routine_delay_ms = 0;
 
                 ReportConnectionsResponse.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -1554,6 +1729,10 @@ export const sigil = $root.sigil = (() => {
                         throw $Error("max depth exceeded");
                     if (message.server_run != null && $Object.hasOwnProperty.call(message, "server_run") && message.server_run !== "")
                         writer.uint32(10).string(message.server_run);
+                    if (message.routine != null && message.routine.length)
+                        writer.uint32(18).uint32s(message.routine);
+                    if (message.routine_delay_ms != null && $Object.hasOwnProperty.call(message, "routine_delay_ms") && message.routine_delay_ms !== 0)
+                        writer.uint32(24).uint32(message.routine_delay_ms);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -1594,6 +1773,29 @@ export const sigil = $root.sigil = (() => {
                                     message.server_run = value;
                                 else
                                     delete message.server_run;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType === 2) {
+                                    if (!(message.routine && message.routine.length))
+                                        message.routine = [];
+                                    reader.uint32s(message.routine);
+                                    continue;
+                                }
+                                if (wireType !== 0)
+                                    break;
+                                if (!(message.routine && message.routine.length))
+                                    message.routine = [];
+                                message.routine.push(reader.uint32());
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.uint32())
+                                    message.routine_delay_ms = value;
+                                else
+                                    delete message.routine_delay_ms;
                                 continue;
                             }
                         }

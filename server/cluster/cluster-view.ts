@@ -54,6 +54,19 @@ export class ClusterView {
     );
   }
 
+  /** True if each kind is complete or in a routine list; see `ListWatch.isFollowing`. */
+  get isFollowing(): boolean {
+    return (
+      this.manifests?.isComplete !== false &&
+      this.#watches.values().every((watch) => watch.isFollowing)
+    );
+  }
+
+  /** Like `isComplete`, for one kind. */
+  hasAll(kind: Kind): boolean {
+    return this.manifests?.isComplete !== false && this.#watches.get(kind)?.isComplete !== false;
+  }
+
   /** The first kind that cannot be read, and why. */
   get failure(): string | undefined {
     if (this.manifests?.isComplete === false) return this.manifests.failure;

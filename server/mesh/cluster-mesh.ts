@@ -1,6 +1,5 @@
 // The server side of the mesh. It builds the mesh destination table and resolves policies for agents, and records the
-// connections that sidecars report. The table is never built from an incomplete view of the cluster; it is marked
-// stale instead.
+// connections that sidecars report. `table-updater.ts` has the rules for an incomplete view of the cluster.
 import { Alarm } from '../../common/clock/alarm.ts';
 import type { Clock } from '../../common/clock/clock.ts';
 import { hasCode } from '../../common/errors/spiffe-error.ts';
@@ -9,7 +8,6 @@ import { repeat } from '../../common/lifecycle/repeat.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import type { Metrics } from '../../common/telemetry/metrics.ts';
-import { blockedKey, staleKey } from '../../mesh/destinations/table.ts';
 import { clusterPoliciesPath, meshPoliciesPath } from '../../mesh/policy/resource.ts';
 import type { ObservationStore } from '../datastore/observation-store.ts';
 import type { ClusterRegistrar } from '../registrar/cluster-registrar.ts';
@@ -33,6 +31,7 @@ import { StatusWriter } from './policy/status-writer.ts';
 import { ConnectionLog, type ReportedTotal } from './report/connection-log.ts';
 import { PodEvents } from './report/pod-events.ts';
 import { findMeshStatus, meshStatusReasons, type PodMeshStatus } from './report/pod-mesh-status.ts';
+import { TableUpdater } from './table-updater.ts';
 
 interface ClusterMeshOptions {
   readonly registrar: ClusterRegistrar;
@@ -62,7 +61,7 @@ export function createMeshMetrics(metrics: Metrics) {
 
 /**
  * The mesh of one cluster, fed by the watches of its registrar. The table is not stored: each server builds the
- * same table from the same cluster, and leaves it unchanged while its view is incomplete.
+ * same table from the same cluster.
  */
 export class ClusterMesh {
   readonly name: string;
@@ -77,6 +76,7 @@ export class ClusterMesh {
   readonly objects: MeshObjects;
   readonly connections: ConnectionLog;
   readonly builder: TableBuilder;
+  readonly updater: TableUpdater;
   readonly callers: CallerIndex;
   readonly policies: PolicySet;
   readonly sidecars = new SidecarStates(this);
@@ -110,7 +110,9 @@ export class ClusterMesh {
       clock,
     });
     this.#denials = new Denials(this, options.metrics.denials);
-    this.builder = new TableBuilder(this.objects, settings);
+    this.builder = new TableBuilder(this.objects, settings, (namespace) =>
+      this.policies.of(namespace).filter(({ isEnforcing }) => isEnforcing),
+    );
     this.#alarm = new Alarm(clock);
     this.callers = new CallerIndex(registrar, this.objects.pods);
     this.policies = new PolicySet(this.callers);
@@ -129,6 +131,9 @@ export class ClusterMesh {
           onState: () => this.#alarm.ring(),
         }),
     );
+    const { policies, builder } = this;
+    const policyWatches = this.isKubernetes ? this.#policyWatches : [];
+    this.updater = new TableUpdater({ registrar, policyWatches, policies, builder, clock });
     for (const key of settings.services.keys())
       this.objects.set('Service', key, findPlaceholder(settings, key));
     registrar.view.subscribe({
@@ -143,9 +148,10 @@ export class ClusterMesh {
           this.callers.setNamespace(key, object && { ...object.metadata.labels })
         )
           this.policies.namespaceChanged(key);
-        if (kind === 'Pod') this.policies.podChanged(key);
+        if (kind === 'Pod' || kind === 'Service') this.policies.podChanged(key);
         this.#alarm.ring();
       },
+      onState: () => this.#alarm.ring(),
     });
     registrar.identityListeners.add((subject, ids) => {
       this.objects.setIds(subject, ids);
@@ -187,10 +193,9 @@ export class ClusterMesh {
    * that reconnects during that time gets no table, and so no new block, until the cluster can be read.
    */
   setBlocked(ids: ReadonlySet<string>): void {
-    const { table } = this.builder;
     this.callers.blocked = ids;
     this.policies.invalidateAll();
-    if (table.version !== '') table.change([this.#blockedRow()]);
+    this.updater.setBlocked(ids);
     this.#alarm.ring();
   }
 
@@ -198,36 +203,18 @@ export class ClusterMesh {
     return this.watches.has(this.objects.nodeUids.get(node) ?? '');
   }
 
-  /** Records a connection total that a node's agent reported. */
-  report(nodeUid: string, total: ReportedTotal): void {
+  /** Records a connection total that a node's agent reported. Returns true if it is routine: mTLS that the policies allow. */
+  report(nodeUid: string, total: ReportedTotal): boolean {
     const report = this.connections.add(nodeUid, total);
-    if (report === undefined) return;
+    if (report === undefined) return false;
     recordReport(this.observations, report, this.clock.now());
-    this.#denials.note(report);
+    return !this.#denials.note(report) && total.outcome === 'mtls';
   }
 
   /** Brings the table up to date. Throws UNAVAILABLE while a part of the cluster is not known. */
   async refresh(): Promise<void> {
-    const { table } = this.builder;
-    try {
-      await this.#options.registrar.currentState();
-      if (this.isKubernetes) for (const watch of this.#policyWatches) watch.checkComplete();
-    } catch (error) {
-      // Agents must not mistake a missing policy row for the absence of policies.
-      if (table.version !== '') table.change([{ key: staleKey, is_stale: true }]);
-      throw error;
-    }
-    this.builder.refresh(this.#options.clock.monotonic(), [
-      ...this.policies.refresh(),
-      ...(table.version === '' ? [this.#blockedRow()] : []),
-      ...(this.#policyWatches.some((watch) => watch.isCatchingUp) ? [] : [{ key: staleKey }]),
-    ]);
-  }
-
-  /** Like `refresh`, but first makes sure that the API server still answers. Call it before an agent's table is replaced. */
-  async confirm(signal: AbortSignal): Promise<void> {
-    await Promise.all(this.#policyWatches.map((watch) => watch.confirm(signal)));
-    await this.refresh();
+    const { error } = await this.updater.update();
+    if (error !== undefined) throw error;
   }
 
   *meshStatuses(): Generator<readonly [Pod, PodMeshStatus]> {
@@ -261,12 +248,12 @@ export class ClusterMesh {
       this.#keepTrying('Failed to update the status of mesh policies', signal, async () => {
         if (!registrar.isLeader) return;
         // The status says so when the table is stale. Before the first table, the pods are not known.
-        await this.refresh().catch(() => undefined);
+        await this.updater.update();
         if (this.builder.table.version !== '') await this.#statuses.write(signal);
       }),
       repeat({ clock, everyMs: coalesceMs, signal, onFailure }, async () => {
         await this.#alarm.wait(tickMs, signal);
-        await this.refresh();
+        await this.updater.update();
       }),
       repeat({ clock, everyMs: auditMs, signal, onFailure }, async () => {
         await this.refresh();
@@ -275,10 +262,6 @@ export class ClusterMesh {
         await events.post([...meshStatuses, ...this.#denials.takeNotices()], signal);
       }),
     ]);
-  }
-
-  #blockedRow() {
-    return { key: blockedKey, blocked_ids: [...this.callers.blocked].sort() };
   }
 
   /** Keeps `socketBalancer` current, and replaces the pods that missed the CNI plugin. */

@@ -12,11 +12,13 @@ import {
   legacyMeshPod,
   meshNamespace,
   meshPod,
+  meshPolicy,
   meshService,
   meshWorld,
 } from '../../testkit/mesh/mesh-world.ts';
 import { idOf } from '../../testkit/mesh/mesh.ts';
 import { objectOf } from '../../testkit/server/registrar.ts';
+import { webToOrders } from '../../testkit/mesh/mesh-reports.ts';
 import { meshAgentMethods } from '../api/mesh/agent-methods.ts';
 import { meshOperatorMethods } from '../api/mesh/operator-methods.ts';
 import { meshCommands } from '../cli/mesh/mesh-commands.ts';
@@ -50,9 +52,9 @@ async function withShop(
   });
 }
 
-async function watch(agent: Channel, version: string) {
+async function watch(agent: Channel, version: string, knowsSharedRows = false) {
   const stream = agent.open(api.WatchTable);
-  await stream.send({ version });
+  await stream.send({ version, knows_shared_rows: knowsSharedRows });
   stream.end();
   const messages = stream.messages[Symbol.asyncIterator]();
   return async () => (await messages.next()).value as TableChange;
@@ -104,7 +106,7 @@ test('WatchTable sends a stale table only to an agent that has none', (t) =>
     await after();
     await assert.rejects(await watch(agent, 'newer'), /view of cluster "prod" is incomplete/);
     const { rows } = await (await watch(agent, ''))();
-    assert.deepEqual([rows.length, rows.at(-1)?.is_stale], [5, true]);
+    assert.deepEqual([rows.length, rows.some((row) => row.is_stale)], [5, true]);
   }));
 
 for (const version of ['newer', '']) {
@@ -113,7 +115,7 @@ for (const version of ['newer', '']) {
       await clock.advance(30_000);
       cluster.intercept = (_, signal) => once(signal, 'abort');
       const answer = (await watch(agent, version))().then(
-        ({ rows }) => rows.at(-1)?.key,
+        ({ rows }) => rows.find((row) => row.is_stale)?.key,
         messageOf,
       );
       await until(() => mesh.watches.size === 1);
@@ -133,6 +135,49 @@ test('the table stays marked as stale until the changes that the server missed h
     assert.equal(isStale(), true);
     await clock.advance(2_000);
     assert.equal(isStale(), false);
+  }));
+
+test('WatchTable sends shared rows only to an agent that asks for them', (t) =>
+  withShop(t, async ({ agent, after, apply }) => {
+    await after(objectOf('ServiceAccount', 'shop/web'));
+    await apply(meshPolicy('shop/orders', [{ from: [{ namespace: 'shop' }] }]));
+    const ruleFor = async (knowsSharedRows: boolean) => {
+      const { rows } = await (await watch(agent, '', knowsSharedRows))();
+      const rule = rows.find((row) => row.enforced)?.enforced?.policies[0]?.rules[0];
+      return [rule?.callers, rule?.caller_sets];
+    };
+    assert.deepEqual(await ruleFor(false), [[idOf('web')], []]);
+    assert.deepEqual(await ruleFor(true), [[], ['callers/shop']]);
+  }));
+
+test('WatchTable serves only the agents that had its own table while it lists pods after an outage', (t) =>
+  withShop(t, async ({ agent, cluster, clock, mesh }) => {
+    const { version } = await (await watch(agent, ''))();
+    cluster.goAway();
+    cluster.expire('/api/v1/pods');
+    cluster.intercept = ({ searchParams }, signal) =>
+      searchParams.has('limit') && once(signal, 'abort');
+    await clock.advance(1_500);
+    mesh.setBlocked(new Set([idOf('web')]));
+    await assert.rejects(await watch(agent, 'newer'), /being listed/);
+    const { rows } = await (await watch(agent, version))();
+    assert.deepEqual(
+      rows.map(({ key }) => key),
+      ['stale', 'blocked'],
+    );
+  }));
+
+test('ReportConnections calls a total routine only if it is mTLS that no policy would deny', (t) =>
+  withShop(t, async ({ agent, apply }) => {
+    const from = [{ spiffeID: idOf('web') }, { plaintext: true }];
+    await apply(meshPolicy('shop/orders', [{ from, ports: [8080] }], { mode: 'Audit' }));
+    const totals = [
+      { port: 9090 },
+      {},
+      { outcome: 'plain', peer_id: '' },
+      { port: 9090, added: 0 },
+    ].map(webToOrders);
+    assert.deepEqual((await agent.unary(api.ReportConnections, { totals })).routine, [1]);
   }));
 
 test('WatchTable rejects an agent of another cluster', (t) =>

@@ -156,10 +156,22 @@ export class ClusterRegistrar {
 
   /** Returns the current desired and stored state. Throws UNAVAILABLE while the cluster view is incomplete. */
   async currentState(): Promise<RegistrarState> {
-    await this.#reconciler.refresh();
-    if (this.view.isComplete) return this.#state;
+    await this.refresh();
+    const error = this.findViewError();
+    if (error !== undefined) throw error;
+    return this.#state;
+  }
+
+  /** Computes the desired entries of all objects that are known, and calls `identityListeners`. */
+  refresh(): Promise<void> {
+    return this.#reconciler.refresh();
+  }
+
+  /** Returns UNAVAILABLE while the cluster view is incomplete. */
+  findViewError(): SpiffeError | undefined {
+    if (this.view.isComplete) return undefined;
     const reason = this.view.failure ?? 'it is being listed';
-    throw new SpiffeError(
+    return new SpiffeError(
       'UNAVAILABLE',
       `the view of cluster ${JSON.stringify(this.name)} is incomplete: ${reason}`,
     );

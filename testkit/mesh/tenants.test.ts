@@ -87,7 +87,7 @@ async function startCluster(t: TestContext) {
       const { length } = api.ReportConnections.request.encode({ totals }).finish();
       assert.ok(length < defaultLimits.maxMessageBytes);
       for (const total of totals) mesh.report('uid-n1', total);
-      return 'server';
+      return { server_run: 'server' };
     },
   });
   const ending = new AbortController();

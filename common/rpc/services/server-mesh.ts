@@ -41,6 +41,7 @@ export const meshService = {
   CheckCluster: unary(`${service}/CheckCluster`, v1.MeshListRequest, v1.CheckClusterResponse),
 };
 
+export type WatchTableRequest = InstanceType<typeof v1.WatchTableRequest>;
 export type TableChange = InstanceType<typeof v1.TableChange>;
 export type MeshPod = InstanceType<typeof v1.MeshPod>;
 export type MeshConnection = InstanceType<typeof v1.MeshConnection>;

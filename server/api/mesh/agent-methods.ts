@@ -1,15 +1,16 @@
 import { randomUUID } from 'node:crypto';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Clock } from '../../../common/clock/clock.ts';
 import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
-import type { Table } from '../../../mesh/destinations/table.ts';
-import type { Call, Init, ServedMethod } from '../../../common/rpc/contract.ts';
+import type { Call, ServedMethod } from '../../../common/rpc/contract.ts';
 import { serveStream, serveUnary } from '../../../common/rpc/serve.ts';
-import { meshService, type TableChange } from '../../../common/rpc/services/server-mesh.ts';
+import { meshService } from '../../../common/rpc/services/server-mesh.ts';
 import type { RegistrationEntry } from '../../../common/spiffe/registration-entry.ts';
 import type { Selector } from '../../../common/spiffe/selector.ts';
 import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
-import { pagesOf } from '../pages-of.ts';
+import { createExpandedTable } from '../../mesh/policy/expanded-table.ts';
 import { watchLifetimeMs } from '../watch/watch-api.ts';
+import { TableFeed } from './table-feed.ts';
 
 /**
  * Serves the agent methods of `sigil.server.v1.Mesh`. An agent acts only for its own cluster and
@@ -22,6 +23,15 @@ export function meshAgentMethods(
   entriesOf: (call: Call) => readonly RegistrationEntry[] = () => [],
 ): readonly ServedMethod[] {
   const serverRun = randomUUID();
+  const feeds = new Map<string, TableFeed>();
+  const feedOf = ({ name, builder: { table } }: ClusterMesh, knowsSharedRows: boolean) => {
+    const key = `${name} ${knowsSharedRows}`;
+    const feed =
+      feeds.get(key) ?? new TableFeed(knowsSharedRows ? table : createExpandedTable(table), clock);
+    feeds.set(key, feed);
+    return feed;
+  };
+  let lastReport: Promise<void> = Promise.resolve();
   const meshAndNodeOf = (call: Call) => {
     const find = (prefix: string) =>
       selectorsOf(call)
@@ -51,14 +61,10 @@ export function meshAgentMethods(
       mesh.watches.get(nodeUid)?.abort();
       mesh.watches.set(nodeUid, ending);
       try {
-        for await (const { version } of stream.messages) {
-          // If this server lost contact with the cluster, the agent's destination table may be
-          // newer. An agent without a table is better off with one that is marked as stale.
-          if (version === '') await mesh.confirm(signal).catch(() => undefined);
-          else if (version === mesh.builder.table.version) await mesh.refresh();
-          else await mesh.confirm(signal);
-          for await (const change of changesSince(version, mesh.builder.table, signal))
-            await stream.send(change);
+        for await (const request of stream.messages) {
+          const feed = feedOf(mesh, request.knows_shared_rows);
+          await checkNotOlder(mesh, feed, request.version, signal);
+          for await (const message of feed.messages(request, signal)) await stream.send(message);
           return;
         }
       } finally {
@@ -68,9 +74,18 @@ export function meshAgentMethods(
     }),
     serveUnary(meshService.ReportConnections, async ({ totals }, call) => {
       const { mesh, nodeUid } = meshAndNodeOf(call);
+      // One report for each turn of the event loop, so that a fleet that reports at once delays no change of the table.
+      await (lastReport = lastReport.then(() => nextTurn()));
+      call.signal.throwIfAborted();
       await mesh.refresh();
-      for (const total of totals) mesh.report(nodeUid, total);
-      return { server_run: serverRun };
+      return {
+        server_run: serverRun,
+        routine: totals.flatMap((total, index) => (mesh.report(nodeUid, total) ? index : [])),
+        routine_delay_ms: Math.min(
+          mesh.objects.pods.size * routineDelayMsPerPod,
+          maxRoutineDelayMs,
+        ),
+      };
     }),
     serveUnary(meshService.ReportSidecars, (report, call) => {
       const { mesh, nodeUid } = meshAndNodeOf(call);
@@ -80,23 +95,21 @@ export function meshAgentMethods(
   ];
 }
 
-async function* changesSince(
-  agentVersion: string,
-  table: Table,
+/** Throws UNAVAILABLE if the agent's table may be newer than that of this server, which may have lost contact with the cluster. */
+async function checkNotOlder(
+  { updater }: ClusterMesh,
+  feed: TableFeed,
+  version: string,
   signal: AbortSignal,
-): AsyncGenerator<Init<TableChange>> {
-  let isFirst = true;
-  for await (const keys of table.changes(signal)) {
-    const { version } = table;
-    const isCurrent = isFirst && version === agentVersion;
-    const pages = [...pagesOf(isCurrent ? [] : [...keys].map((key) => table.get(key) ?? { key }))];
-    for (const rows of pages) {
-      yield {
-        rows,
-        replaces_all: isFirst && !isCurrent,
-        version: rows === pages.at(-1) ? version : '',
-      };
-      isFirst = false;
-    }
-  }
+): Promise<void> {
+  if (version !== '') await updater.waitForFirstTable(signal);
+  if (version === '' || version !== feed.version) await updater.confirm(signal);
+  const { state, error } = await updater.update();
+  // An agent without a table is better off with one that is marked as stale.
+  if (error === undefined || version === '' || state === 'current') return;
+  if (state === 'failing' || !feed.knows(version)) throw error;
 }
+
+/** Agents report at most every 5 s, so this delays nothing in a cluster of up to 1,250 pods. */
+const routineDelayMsPerPod = 4;
+const maxRoutineDelayMs = 60_000;

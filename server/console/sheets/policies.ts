@@ -1,5 +1,5 @@
 import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
-import type { Policy } from '../../mesh/policy/policy-set.ts';
+import type { Policy } from '../../mesh/policy/resolve-policy.ts';
 import { statusIn, type PolicyStatus } from '../../mesh/policy/policy-status.ts';
 import { flowText } from '../../mesh/policy/policy-text.ts';
 import type { Cell, Sheet, Verdict } from '../sheet.ts';

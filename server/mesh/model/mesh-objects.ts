@@ -28,6 +28,8 @@ export class MeshObjects {
   readonly stale = {
     namespaces: new Set<string>(),
     services: new Set<string>(),
+    /** By the key of a headless Service: the pods that have joined it, left it or changed. */
+    members: new Map<string, Set<string>>(),
     addresses: new Set<string>(),
     workloads: new Set<string>(),
   };
@@ -112,6 +114,12 @@ export class MeshObjects {
     return [...this.#podsByLabel.of(rarest)].filter((pod) => selects(service, pod));
   }
 
+  /** Returns the pod with this key, if the Service selects it. */
+  findMember(service: Service, key: string): Pod | undefined {
+    const pod = this.pods.get(key);
+    return pod?.isExternal === false && selects(service, pod) ? pod : undefined;
+  }
+
   servicesOf(pod: Pod): Service[] {
     if (pod.isExternal) return [];
     return labelKeys(pod.namespace, pod.labels)
@@ -172,7 +180,11 @@ export class MeshObjects {
   }
 
   #touchServicesOf(pod: Pod): void {
-    for (const { key } of this.servicesOf(pod)) this.stale.services.add(key);
+    const { services, members } = this.stale;
+    for (const { key, addresses } of this.servicesOf(pod)) {
+      if (addresses.length > 0) services.add(key);
+      else members.set(key, (members.get(key) ?? new Set<string>()).add(pod.key));
+    }
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Service } from './facts.ts';
+import type { Pod, Service } from './facts.ts';
 import type { MeshObjects } from './mesh-objects.ts';
 
 /** The limit per Service, or per pod of a headless Service. Each port costs memory in every sidecar. */
@@ -25,6 +25,8 @@ export function rowBytes(ids: Iterable<string>): number {
 export class RouteBudget {
   readonly #objects: MeshObjects;
   readonly #bytes = new WeakMap<Service, number>();
+  /** For a headless Service: the share of each pod, by its key. */
+  readonly #shares = new WeakMap<Service, Map<string, number>>();
 
   constructor(objects: MeshObjects) {
     this.#objects = objects;
@@ -33,6 +35,17 @@ export class RouteBudget {
   /** Call it when the pods of a Service or their identities have changed. */
   forget(service: Service): void {
     this.#bytes.delete(service);
+  }
+
+  /** Like `forget`, for one pod of a headless Service. */
+  recount(service: Service, key: string): void {
+    const [bytes, shares] = [this.#bytes.get(service), this.#shares.get(service)];
+    if (bytes === undefined || shares === undefined) return;
+    const pod = this.#objects.findMember(service, key);
+    const share = pod === undefined ? 0 : this.#shareOf(service, pod);
+    this.#bytes.set(service, bytes + share - (shares.get(key) ?? 0));
+    if (pod === undefined) shares.delete(key);
+    else shares.set(key, share);
   }
 
   /** Returns the Services of a namespace that do not fit. */
@@ -52,23 +65,25 @@ export class RouteBudget {
   }
 
   #estimate(service: Service): number {
-    const isHeadless = service.addresses.length === 0;
-    const ports = Math.min(service.ports.length, maxPorts);
-    const all = new Set<string>();
-    let bytes = 0;
-    for (const pod of this.#objects.podsOf(service)) {
-      const ids = this.#objects.idsOf(pod);
-      for (const id of ids) all.add(id);
-      // A named target port is searched among the pod's ports.
-      bytes += ports * (backendBytes + pod.ports.length);
-      if (isHeadless)
-        bytes +=
-          Math.min(ports + pod.ports.length, maxPorts) *
-          (pod.addresses.length || 1) *
-          rowBytes(ids);
+    const pods = this.#objects.podsOf(service);
+    const shares = new Map(pods.map((pod) => [pod.key, this.#shareOf(service, pod)]));
+    const bytes = shares.values().reduce((sum, share) => sum + share, 0);
+    if (service.addresses.length === 0) {
+      this.#shares.set(service, shares);
+      return bytes;
     }
-    if (!isHeadless && rowBytes(all) > maxIdBytes) return Infinity;
-    return bytes + ports * (isHeadless ? 0 : service.addresses.length * rowBytes(all));
+    const row = rowBytes(new Set(pods.flatMap((pod) => this.#objects.idsOf(pod))));
+    if (row > maxIdBytes) return Infinity;
+    return bytes + Math.min(service.ports.length, maxPorts) * service.addresses.length * row;
+  }
+
+  #shareOf(service: Service, pod: Pod): number {
+    const ports = Math.min(service.ports.length, maxPorts);
+    // A named target port is searched among the pod's ports.
+    const bytes = ports * (backendBytes + pod.ports.length);
+    if (service.addresses.length > 0) return bytes;
+    const rows = Math.min(ports + pod.ports.length, maxPorts) * (pod.addresses.length || 1);
+    return bytes + rows * rowBytes(this.#objects.idsOf(pod));
   }
 }
 

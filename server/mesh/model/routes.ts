@@ -37,7 +37,7 @@ export interface Route {
   readonly decision: Decision;
 }
 
-/** `policies` are the enforcing policies of the Service's namespace. */
+/** Returns the routes of a Service's own addresses. `policies` are the enforcing policies of the Service's namespace. */
 export function routesOf(
   objects: MeshObjects,
   settings: MeshSettings,
@@ -50,6 +50,7 @@ export function routesOf(
     addresses: named = [],
     ports: namedPorts = [],
   } = settings.services.get(service.key) ?? {};
+  if (service.addresses.length + named.length === 0) return [];
   const pods = objects.podsOf(service);
   // A sidecar verifies a destination with one bundle.
   const namedOnly: Decision = { kind: 'mtls', ids: [...new Set(ids)].sort() };
@@ -76,27 +77,34 @@ export function routesOf(
         backends: [],
         decision: namedOnly,
       });
-  if (service.addresses.length > 0) return balanced;
-  // A headless Service resolves to its pods, whose peers also call ports that only the pod declares.
-  const direct = pods.flatMap((pod) => {
-    const ports = new Set([
-      ...service.ports.slice(0, maxPorts).flatMap(({ target }) => portsAt(pod, target)),
-      ...pod.ports.map(({ port }) => port),
-    ]);
-    return [...ports].slice(0, maxPorts).flatMap((port) => {
-      const backends = [{ pod, port }];
-      const decision = decide(objects, service, backends, isForeign ? [] : ids, policies);
-      return pod.addresses.map((address) => ({
-        service,
-        address,
-        port,
-        owner: pod,
-        backends,
-        decision,
-      }));
-    });
+  return balanced;
+}
+
+/** Returns the routes of one pod of a headless Service. Its peers also call ports that only the pod declares. */
+export function memberRoutesOf(
+  objects: MeshObjects,
+  settings: MeshSettings,
+  service: Service,
+  policies: readonly ResolvedPolicy[],
+  pod: Pod,
+): Route[] {
+  const { ids = [], isForeign } = settings.services.get(service.key) ?? {};
+  const ports = new Set([
+    ...service.ports.slice(0, maxPorts).flatMap(({ target }) => portsAt(pod, target)),
+    ...pod.ports.map(({ port }) => port),
+  ]);
+  return [...ports].slice(0, maxPorts).flatMap((port) => {
+    const backends = [{ pod, port }];
+    const decision = decide(objects, service, backends, isForeign ? [] : ids, policies);
+    return pod.addresses.map((address) => ({
+      service,
+      address,
+      port,
+      owner: pod,
+      backends,
+      decision,
+    }));
   });
-  return [...balanced, ...direct];
 }
 
 /** Returns the ports of a pod with a sidecar that do not accept mTLS. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { meshPod, meshPolicy, meshService, meshWorld } from '../../../testkit/mesh/mesh-world.ts';
-import { policyStatus } from '../policy/policy-status.ts';
+import { statusIn } from '../policy/policy-status.ts';
 
 test("a policy's status warns of a selected pod that serves the server's database, by each name of its Service", async (t) => {
   const world = await meshWorld(t);
@@ -12,11 +12,7 @@ test("a policy's status warns of a selected pod that serves the server's databas
       dependencies: [{ what: 'database', host, port: 80 }],
     });
     Object.assign(mesh.objects.pods.get('shop/orders-1')!.sidecar!, { excludedPorts });
-    const { warnings } = policyStatus(
-      mesh,
-      mesh.policies.of('shop')[0]!,
-      mesh.objects.podsByNamespace.of('shop'),
-    );
+    const { warnings } = statusIn(mesh, 'shop', mesh.policies.of('shop')[0]!);
     return warnings.some((one) => /Sigil's database.*sigil\/exclude-inbound-ports=8080$/.test(one));
   };
   const names = [

@@ -25,9 +25,9 @@ export function findDependencyPods(mesh: {
     // SERVICE.NAMESPACE, after the name of a pod or before the cluster's domain.
     const key = /^(?:[^.]+\.)??([^.]+)\.([^.]+)(?:\.svc(?:\..*)?)?$/.exec(host.toLowerCase());
     const service = /^[\d.]+$|:/.test(host)
-      ? objects.services.values().find(({ addresses }) => addresses.includes(host))
+      ? objects.findOwner(host)
       : objects.services.get(`${key?.[2]}/${key?.[1]}`);
-    if (service === undefined) continue;
+    if (service?.kind !== 'service') continue;
     const target = service.ports.find((one) => one.port === port)?.target ?? port;
     for (const pod of objects.podsOf(service)) {
       const podPort = pod.ports.find(({ name }) => name === target)?.port ?? Number(target);

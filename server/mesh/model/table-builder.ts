@@ -16,7 +16,7 @@ import type { MeshSettings } from '../../cluster/mesh-config.ts';
 import type { Pod, Service } from './facts.ts';
 import type { MeshObjects } from './mesh-objects.ts';
 import { maxNamespaceBytes, RouteBudget, rowBytes } from './route-budget.ts';
-import { plaintextPortsOf, routesOf, type Route } from './routes.ts';
+import { memberRoutesOf, plaintextPortsOf, routesOf, type Route } from './routes.ts';
 
 /** How long a destination outlives its Service or its last pod. A sidecar of version 0.2 closes the connections of one that is removed. */
 export const holdMs = 600_000;
@@ -29,6 +29,9 @@ interface Hold {
   readonly untilMs: number;
 }
 
+/** Returns the enforcing policies of a namespace. */
+type PoliciesOf = (namespace: string) => readonly ResolvedPolicy[];
+
 /** Turns what changed in a cluster into changes of its table. It does no I/O. */
 export class TableBuilder {
   readonly table = new Table();
@@ -37,9 +40,9 @@ export class TableBuilder {
   readonly #budget: RouteBudget;
   /** The keys of the Services that exceed their namespace's budget, by namespace. */
   readonly #excess = new Groups<string>();
-  /** The enforcing policies, by the key of their row. */
-  readonly #policies = new Map<string, readonly ResolvedPolicy[]>();
-  readonly #routesByService = new Map<string, readonly Route[]>();
+  readonly #policiesOf: PoliciesOf;
+  /** By Service, then by the key of a headless Service's pod. The routes of the Service's own addresses have the empty key. */
+  readonly #routesByService = new Map<string, Map<string, readonly Route[]>>();
   readonly #routesByAddress = new Groups<Route>();
   /** By address, then by port: the owner of the destination in the table. */
   readonly #served = new Map<string, Map<number, string>>();
@@ -47,14 +50,15 @@ export class TableBuilder {
   readonly #held = new Map<string, Hold>();
   readonly #heldBytes = new Map<string, number>();
 
-  constructor(objects: MeshObjects, settings: MeshSettings) {
+  constructor(objects: MeshObjects, settings: MeshSettings, policiesOf: PoliciesOf = () => []) {
+    this.#policiesOf = policiesOf;
     this.#objects = objects;
     this.#settings = settings;
     this.#budget = new RouteBudget(objects);
   }
 
   routesOf(service: Service): readonly Route[] {
-    return this.#routesByService.get(service.key) ?? [];
+    return [...(this.#routesByService.get(service.key)?.values() ?? [])].flat();
   }
 
   /** Returns true if a Service has no routes, because they would exceed the limit of its namespace. */
@@ -70,13 +74,14 @@ export class TableBuilder {
     );
   }
 
-  /** Updates the stale rows. Call it only while the view of the cluster is complete. */
+  /** Updates the stale rows. */
   refresh(nowMs: number, policies: readonly Row[]): void {
     const { stale, namespaces } = this.#objects;
     const isMarked = !this.#objects.hasLegacySidecars;
     if (isMarked !== (this.table.get(markedKey) !== undefined)) this.#touchAll();
     for (const row of policies) this.#followPolicies(row);
-    for (const [namespace, keys] of Map.groupBy(stale.services, (key) => key.split('/')[0] ?? ''))
+    const services = stale.services.union(stale.members);
+    for (const [namespace, keys] of Map.groupBy(services, (key) => key.split('/')[0] ?? ''))
       this.#routeWithinBudget(namespace, keys);
     for (const { address, untilMs } of this.#held.values()) {
       if (untilMs > nowMs) break;
@@ -97,6 +102,12 @@ export class TableBuilder {
     for (const set of Object.values(stale)) set.clear();
   }
 
+  /** Changes only these rows. The routes that depend on them follow in the next `refresh`. */
+  changePolicies(rows: readonly Row[]): void {
+    for (const row of rows) this.#followPolicies(row);
+    this.table.change(rows);
+  }
+
   #touchAll(): void {
     const { stale, services, pods } = this.#objects;
     for (const key of services.keys()) stale.services.add(key);
@@ -104,10 +115,8 @@ export class TableBuilder {
       stale.addresses.add(address);
   }
 
-  #followPolicies({ key, enforced }: Row): void {
+  #followPolicies({ key }: Row): void {
     if (!key.startsWith(policyKey(''))) return;
-    if (enforced) this.#policies.set(key, enforced.policies);
-    else this.#policies.delete(key);
     const { servicesByNamespace, stale } = this.#objects;
     for (const service of servicesByNamespace.of(key.slice(policyKey('').length)))
       if (this.routesOf(service).some(({ decision }) => decision.isMixed))
@@ -115,9 +124,12 @@ export class TableBuilder {
   }
 
   /** Routes the stale Services of a namespace, and those that have entered or left its budget. */
-  #routeWithinBudget(namespace: string, stale: readonly string[]): void {
-    for (const service of stale.flatMap((key) => this.#objects.services.get(key) ?? []))
-      this.#budget.forget(service);
+  #routeWithinBudget(namespace: string, keys: readonly string[]): void {
+    const { services, stale } = this.#objects;
+    for (const service of keys.flatMap((key) => services.get(key) ?? [])) {
+      if (stale.services.has(service.key)) this.#budget.forget(service);
+      for (const pod of stale.members.get(service.key) ?? []) this.#budget.recount(service, pod);
+    }
     const excess = new Set(
       this.#budget
         .excessOf(namespace)
@@ -126,7 +138,11 @@ export class TableBuilder {
     );
     const moved = excess.symmetricDifference(this.#excess.of(namespace));
     for (const key of moved) this.#excess[excess.has(key) ? 'add' : 'delete'](namespace, key);
-    for (const key of moved.union(new Set(stale))) this.#route(key);
+    for (const key of moved.union(new Set(keys)))
+      this.#route(
+        key,
+        moved.has(key) || stale.services.has(key) ? undefined : stale.members.get(key),
+      );
   }
 
   #workloadRow(key: string): Row {
@@ -149,21 +165,33 @@ export class TableBuilder {
         };
   }
 
-  #route(key: string): void {
-    const service = this.#objects.services.get(key);
-    const policies = this.#policies.get(policyKey(service?.namespace ?? '')) ?? [];
-    const routes =
-      service === undefined || this.isOverBudget(service)
-        ? []
-        : routesOf(this.#objects, this.#settings, service, policies);
+  /** Routes a Service. With `members`, the other pods of a headless Service keep their routes. */
+  #route(key: string, members: Iterable<string> | undefined): void {
+    const [objects, settings] = [this.#objects, this.#settings];
+    const groups = this.#routesByService.get(key) ?? new Map<string, readonly Route[]>();
     const index = (verb: 'add' | 'delete', route: Route) => {
       this.#routesByAddress[verb](route.address, route);
-      this.#objects.stale.addresses.add(route.address);
+      objects.stale.addresses.add(route.address);
     };
-    for (const route of this.#routesByService.get(key) ?? []) index('delete', route);
-    for (const route of routes) index('add', route);
-    if (routes.length === 0) this.#routesByService.delete(key);
-    else this.#routesByService.set(key, routes);
+    const add = (group: string, routes: readonly Route[]) => {
+      for (const route of routes) index('add', route);
+      if (routes.length > 0) groups.set(group, routes);
+    };
+    for (const group of ['', ...(members ?? groups.keys())]) {
+      for (const route of groups.get(group) ?? []) index('delete', route);
+      groups.delete(group);
+    }
+    const service = objects.services.get(key);
+    if (service !== undefined && !this.isOverBudget(service)) {
+      const policies = this.#policiesOf(service.namespace);
+      add('', routesOf(objects, settings, service, policies));
+      const changed =
+        members && [...members].flatMap((pod) => objects.findMember(service, pod) ?? []);
+      for (const pod of service.addresses.length > 0 ? [] : (changed ?? objects.podsOf(service)))
+        add(pod.key, memberRoutesOf(objects, settings, service, policies, pod));
+    }
+    if (groups.size === 0) this.#routesByService.delete(key);
+    else this.#routesByService.set(key, groups);
   }
 
   *#rowsAt(address: string, nowMs: number): Generator<Row> {

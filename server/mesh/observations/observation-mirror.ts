@@ -29,6 +29,8 @@ export class ObservationMirror {
   /** The keys of the stored rows. */
   readonly #lanes = new Groups<string>();
   readonly #quota = new RowQuota();
+  /** By kind and subject: the keys that `find` has hashed. A status looks up the rows of a node for each of its pods. */
+  readonly #keys = new Map<string, Map<string, string>>();
   #position = 0;
   #syncing: Promise<unknown> = Promise.resolve();
 
@@ -37,7 +39,10 @@ export class ObservationMirror {
   }
 
   find<Kind extends Fact['kind']>(kind: Kind, subject: string): Observation<Kind> | undefined {
-    return this.#rows.get(keyOf(kind, subject)) as Observation<Kind> | undefined;
+    const keys = this.#keys.get(kind) ?? new Map<string, string>();
+    const key = keys.get(subject) ?? keyOf(kind, subject);
+    this.#keys.set(kind, keys.set(subject, key));
+    return this.#rows.get(key) as Observation<Kind> | undefined;
   }
 
   all<Kind extends Fact['kind']>(kind: Kind): Observation<Kind>[] {
@@ -78,6 +83,7 @@ export class ObservationMirror {
       this.#rows.delete(key);
       this.#lanes.delete(laneOf(row), key);
     }
+    this.#keys.clear();
     this.#quota.clear();
     for (const row of this.#rows.values()) this.#charge(row);
     for (const { fact } of this.#pending.values()) this.#charge(fact);

@@ -93,15 +93,22 @@ export class CallerIndex {
     this.onChange(spiffeId);
   }
 
-  /** Returns what a caller of a policy in `namespace` stands for in a resolved rule. */
+  /** Returns the namespaces of a caller that stands for whole ones. */
+  findNamespaces({
+    serviceAccount,
+    namespace,
+    namespaceSelector,
+  }: PolicyCaller): string[] | undefined {
+    if (namespaceSelector) return this.namespacesMatching(requirementsOf(namespaceSelector));
+    return serviceAccount === undefined && namespace !== undefined ? [namespace] : undefined;
+  }
+
+  /** Returns what a caller of a policy in `namespace` stands for in a resolved rule. Use `findNamespaces` for a selector. */
   callersOf(caller: PolicyCaller, namespace: string): string[] {
-    const { cidrs, namespaceSelector: selector } = caller;
-    if (cidrs !== undefined) return cidrs.map((cidr) => networkCallerPrefix + cidr);
-    const named =
-      selector === undefined
-        ? [caller]
-        : this.namespacesMatching(requirementsOf(selector)).map((name) => ({ namespace: name }));
-    return named.flatMap((one) => this.resolve(referenceOf(one, namespace)));
+    return (
+      caller.cidrs?.map((cidr) => networkCallerPrefix + cidr) ??
+      this.resolve(referenceOf(caller, namespace))
+    );
   }
 
   /** Returns the callers behind a reference. An ID in the local trust domain counts only while an entry has it. */

@@ -1,7 +1,7 @@
 import type { MeshPolicy } from '../../../mesh/policy/resource.ts';
 import { checkPolicies } from './check-policies.ts';
-import { policyName, resolvePolicy } from './policy-set.ts';
-import { withinClusterLimit } from './size-limit.ts';
+import { policyName } from './policy-set.ts';
+import { inNamespace, resolvePolicy } from './resolve-policy.ts';
 import type { JudgedMesh } from './verdict.ts';
 
 /** Checks the policies of a file, of either kind, in each namespace that they concern. */
@@ -23,18 +23,11 @@ export function checkDrafts(mesh: JudgedMesh, given: readonly MeshPolicy[], sinc
   );
   const clusterWide = drafts.filter(({ namespace }) => namespace === '').map(({ name }) => name);
   const effective = new Set<string>();
-  const copies = new Map(
-    drafts.map((one) => [
-      one,
-      one.namespaceSelector ? callers.namespacesMatching(one.namespaceSelector).length : 0,
-    ]),
-  );
+  const shared = drafts.map((draft) => ({ draft, policy: resolvePolicy(draft, callers) }));
   const checks = [...namespaces].map((namespace) => {
-    const resolved = drafts
-      .filter((one) => appliesIn(namespace, one))
-      .map((one) =>
-        withinClusterLimit(resolvePolicy(one, callers, namespace), copies.get(one) ?? 0),
-      );
+    const resolved = shared
+      .filter(({ draft }) => appliesIn(namespace, draft))
+      .map(({ draft, policy }) => inNamespace(draft, policy, namespace, callers));
     const check = checkPolicies(mesh, namespace, resolved, sinceMs, clusterWide);
     for (const policy of check.effective) effective.add(policyName(policy, namespace));
     return check;

@@ -3,7 +3,8 @@ import { findNetwork, hasRequestRules, selectPolicies } from '../../../mesh/poli
 import type { Connection } from '../report/connection-log.ts';
 import { findClosedPorts, observedWorkloads, type ObservedWorkload } from './observed-workloads.ts';
 import { findMistakes } from './policy-mistakes.ts';
-import { policyName, type Policy } from './policy-set.ts';
+import { policyName } from './policy-set.ts';
+import type { Policy } from './resolve-policy.ts';
 import { findAuditGap, withinSizeLimit } from './size-limit.ts';
 import { accessOf, judgeCall, type JudgedMesh, type PolicyVerdict } from './verdict.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeApiError } from '../../../common/kube/kube-client.ts';
-import { policyKey } from '../../../mesh/destinations/table.ts';
+import { policyKey, type Table } from '../../../mesh/destinations/table.ts';
 import { clusterPoliciesPath } from '../../../mesh/policy/resource.ts';
 import {
   deploymentPod,
@@ -10,6 +10,7 @@ import {
 } from '../../../testkit/mesh/mesh-reports.ts';
 import { meshNamespace, meshPod, meshPolicy, meshWorld } from '../../../testkit/mesh/mesh-world.ts';
 import { objectOf } from '../../../testkit/server/registrar.ts';
+import { createExpandedTable } from './expanded-table.ts';
 import type { PolicyStatus } from './policy-status.ts';
 
 const clusterPolicy = (name: string, rules: readonly object[], spec: object = {}) => ({
@@ -111,33 +112,44 @@ test('check, explain and suggest know a ClusterMeshPolicy', (t) =>
     );
   }));
 
-test('a ClusterMeshPolicy warns, and then loses its largest rule, as its namespaces grow, and regains it', (t) =>
-  withReportingShop(t, async ({ cluster, after, remove, clock, mesh, run }) => {
-    const from = Array.from({ length: 200 }, (_, at) => ({
-      spiffeID: `spiffe://other.test/${'x'.repeat(2_000)}${at}`,
-    }));
-    const policy = clusterPolicy('wide', [{ from }, ...fromWeb]);
-    cluster.put(clusterPoliciesPath, policy);
+const longIds = Array.from({ length: 200 }, (_, at) => ({
+  spiffeID: `spiffe://other.test/${'x'.repeat(2_000)}${at}`,
+}));
+const callerCounts = (table: Table) =>
+  table.get(policyKey('shop'))?.enforced?.policies[0]?.rules.map(({ callers }) => callers.length);
+
+test('as its namespaces grow, a ClusterMeshPolicy loses its largest rule only for agents before 0.5, and regains it', (t) =>
+  withReportingShop(t, async ({ cluster, after, remove, mesh }) => {
+    const tables = [mesh.builder.table, createExpandedTable(mesh.builder.table)];
+    const counts = () => tables.map((table) => callerCounts(table)?.join());
+    cluster.put(clusterPoliciesPath, clusterPolicy('wide', [{ from: longIds }, ...fromWeb]));
     const names = Array.from({ length: 24 }, (_, at) => `n${at}`);
-    const callerCounts = () =>
-      mesh.builder.table
-        .get(policyKey('shop'))
-        ?.enforced?.policies[0]?.rules.map(({ callers }) => callers.length);
-    const status = async () => {
+    await after(...names.slice(0, 12).map((name) => meshNamespace(name)));
+    assert.deepEqual(counts(), ['200,1', '200,1']);
+    await after(...names.slice(12).map((name) => meshNamespace(name)));
+    assert.deepEqual(counts(), ['200,1', '0,1']);
+    for (const name of names) remove('Namespace', name);
+    await after();
+    assert.deepEqual(counts(), ['200,1', '200,1']);
+  }));
+
+test('a ClusterMeshPolicy warns above 1 MiB, and above 2 MiB keeps a part of its callers', (t) =>
+  withReportingShop(t, async ({ cluster, clock, mesh, run }) => {
+    const policyOf = (...ports: number[]) =>
+      clusterPolicy('wide', [{ from: longIds, ports }, ...fromWeb]);
+    const statusOf = async (policy: ReturnType<typeof policyOf>) => {
+      cluster.put(clusterPoliciesPath, policy);
       await clock.advance(5_000);
       return JSON.stringify(cluster.find(clusterPoliciesPath, 'wide')?.status);
     };
-    await after(...names.slice(0, 12).map((name) => meshNamespace(name)));
-    assert.match(await status(), /takes more than half of/);
-    assert.deepEqual(callerCounts(), [200, 1]);
-
-    await after(...names.slice(12).map((name) => meshNamespace(name)));
-    assert.match(await status(), /spec.rules\[0\]: [^"]* 8 MiB [^"]*the rule allows nobody/);
-    assert.deepEqual(callerCounts(), [0, 1]);
-    const checked = await run('mesh policy check $SOCKET -f -', { stdin: JSON.stringify(policy) });
-    assert.match(checked.out, /8 MiB/);
-
-    for (const name of names) remove('Namespace', name);
-    await after();
-    assert.deepEqual(callerCounts(), [200, 1]);
+    assert.match(await statusOf(policyOf(1, 2, 3)), /takes more than half of/);
+    assert.deepEqual(callerCounts(mesh.builder.table), [200, 1]);
+    const large = policyOf(1, 2, 3, 4, 5, 6);
+    assert.match(
+      await statusOf(large),
+      /spec.rules\[0\]: [^"]* 2 MiB [^"]*only its first 81 callers/,
+    );
+    assert.deepEqual(callerCounts(mesh.builder.table), [81, 1]);
+    const checked = await run('mesh policy check $SOCKET -f -', { stdin: JSON.stringify(large) });
+    assert.match(checked.out, /2 MiB/);
   }));

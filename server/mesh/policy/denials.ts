@@ -22,11 +22,12 @@ export class Denials {
     this.#counter = counter;
   }
 
-  note({ pod, connection, added }: Report): void {
-    if (added === 0) return;
+  /** Returns false if the connections were let through, and the present policies allow them. */
+  note({ pod, connection, added }: Report): boolean {
     const verdict = judgeConnection(this.#mesh, connection);
     const isDenied = connection.outcome === 'denied';
-    if (!isDenied && verdict?.outcome !== 'would_deny') return;
+    if (!isDenied && verdict?.outcome !== 'would_deny') return verdict?.outcome === 'denied';
+    if (added === 0) return true;
     const caller = callerOf(connection);
     const called = connection.to.spiffe_id || (this.#mesh.objects.idsOf(pod)[0] ?? '');
     const ends = this.#admit(pod.namespace, `${caller} ${called}`)
@@ -44,6 +45,7 @@ export class Denials {
     const message = `a call from ${caller} to port ${connection.port} ${isDenied ? 'was' : 'would be'} denied: ${cause}`;
     // One event for each pod and pass, so that a port scan does not become a flood of events.
     this.#notices.set(pod.key, [pod, { reason: isDenied ? 'Denied' : 'WouldDeny', message }]);
+    return true;
   }
 
   /** Returns and clears the pending events. */

@@ -1,5 +1,6 @@
 import type { ClusterMesh } from '../cluster-mesh.ts';
-import { describePods, findEnforcementGap, statusIn } from './policy-status.ts';
+import { describeFindings, findingsOf } from './pod-findings.ts';
+import { findEnforcementGap, statusIn } from './policy-status.ts';
 
 /**
  * Returns a `PolicyStatusResponse`; the empty namespace stands for all. It looks at the folders of manifests first, so
@@ -37,7 +38,7 @@ export async function enforcementReport(mesh: ClusterMesh, namespace: string) {
   );
   const waiting = [
     ...new Set(states.filter(({ reason }) => reason === 'NotEnforced').map((one) => one.message)),
-    ...describePods(running, (pod) => sidecars.findMissingProof(pod)?.message),
+    ...describeFindings(findingsOf(running, (pod) => sidecars.findMissingProof(pod)?.message)),
   ];
   const isValid = states.every(({ mode, errors }) => mode === 'Audit' || errors.length === 0);
   return { enforced: isValid && waiting.length === 0, waiting, policies: states };

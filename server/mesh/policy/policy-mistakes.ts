@@ -2,7 +2,8 @@ import { selectPolicies } from '../../../mesh/policy/decision.ts';
 import { meshLabel } from '../../../mesh/webhook/pod-spec.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import type { MeshObjects } from '../model/mesh-objects.ts';
-import { policyName, type Policy } from './policy-set.ts';
+import { policyName } from './policy-set.ts';
+import type { Policy } from './resolve-policy.ts';
 
 /** Returns a warning for each part of a valid policy that does not do what it seems to. `pods` are those that it selects. */
 export function findMistakes(
@@ -27,19 +28,19 @@ function findStars({ rules }: Policy): string[] {
 }
 
 function findServicePorts(objects: MeshObjects, { rules }: Policy, pods: readonly Pod[]): string[] {
-  const services = [...new Set(pods.flatMap((pod) => objects.servicesOf(pod)))];
   const declared = pods.flatMap(({ ports }) => ports);
+  const undeclared = new Set(rules.flatMap(({ ports }) => ports));
+  for (const { port } of declared) undeclared.delete(port);
+  if (undeclared.size === 0) return [];
+  const services = [...new Set(pods.flatMap((pod) => objects.servicesOf(pod)))];
+  const byName = Map.groupBy(declared, ({ name }): number | string => name);
   const targetOf = ({ target }: Service['ports'][number]) =>
-    declared.find(({ name }) => name === target)?.port ?? target;
-  const real = new Set([
-    ...declared.map(({ port }) => port),
-    ...services.flatMap(({ ports }) => ports.map(targetOf)),
-  ]);
-  const named = new Set(rules.flatMap(({ ports }) => ports));
+    byName.get(target)?.[0]?.port ?? target;
+  const targets = new Set(services.flatMap(({ ports }) => ports.map(targetOf)));
   return services
     .flatMap(({ key, ports }) =>
       ports
-        .filter(({ port }) => named.has(port) && !real.has(port))
+        .filter(({ port }) => undeclared.has(port) && !targets.has(port))
         .map(
           (one) =>
             `${one.port} is a port of Service ${key}, but rules need the pod's port, ${targetOf(one)}`,

@@ -2,67 +2,19 @@
 // reports. A policy that is invalid or too large allows nobody.
 import { isDeepStrictEqual } from 'node:util';
 import type { KubeObject } from '../../../common/kube/kube-object.ts';
-import { oneLine } from '../../../common/text/one-line.ts';
-import { policyKey, type Row } from '../../../mesh/destinations/table.ts';
-import { hasRequestRules, type ResolvedPolicy } from '../../../mesh/policy/decision.ts';
-import { readPolicy, type MeshPolicy, type PolicyCaller } from '../../../mesh/policy/resource.ts';
+import type { Row } from '../../../mesh/destinations/table.ts';
+import { readPolicy, type MeshPolicy } from '../../../mesh/policy/resource.ts';
 import { Groups } from '../../cluster/groups.ts';
 import { referenceOf, type CallerIndex } from './caller-index.ts';
-import {
-  bytesOf,
-  findAuditGap,
-  fitsCluster,
-  withinClusterLimit,
-  withinSizeLimit,
-} from './size-limit.ts';
-
-/** A policy of either mode, with its callers resolved. */
-export interface Policy extends ResolvedPolicy, Pick<MeshPolicy, 'isEnforcing' | 'errors'> {
-  /** The callers that have no SPIFFE ID now. */
-  readonly unresolved: readonly string[];
-  readonly bytes: number;
-  /** True for a ClusterMeshPolicy, which has a copy in each namespace that it selects. */
-  readonly isClusterWide: boolean;
-}
+import { PolicyRows } from './policy-rows.ts';
+import { inNamespace, resolvePolicy, type Policy } from './resolve-policy.ts';
+import { withinSizeLimit } from './size-limit.ts';
 
 interface StoredPolicy {
   object: KubeObject;
   readonly parsed: MeshPolicy;
-  /** By namespace. A missing one must be resolved again. */
-  readonly resolved: Map<string, Policy>;
-  /** How many namespaces a ClusterMeshPolicy selects; 0 for a MeshPolicy. */
-  copies: number;
-}
-
-/** Resolves a policy for the pods of a namespace. Without one, a ClusterMeshPolicy lacks the accounts of the called namespace. */
-export function resolvePolicy(
-  policy: MeshPolicy,
-  index: CallerIndex,
-  namespace = policy.namespace,
-): Policy {
-  const unresolved = new Set<string>();
-  const rules = policy.rules.map(({ from, ...rest }) => {
-    const callers = from.flatMap((caller) => {
-      if (namespace === '' && isOfCalledNamespace(caller)) return [];
-      const ids = index.callersOf(caller, namespace);
-      if (ids.length === 0) unresolved.add(referenceOf(caller, namespace));
-      // Leaving blocked IDs out makes older agents refuse them too, wherever a policy selects the pod.
-      return ids.filter((id) => !index.blocked.has(id));
-    });
-    return { callers: [...new Set(callers)].sort(), ...rest };
-  });
-  // An error may quote a key of the spec, which can be any text.
-  const errors = policy.errors.map((error) =>
-    oneLine(error.length > 400 ? `${error.slice(0, 200)}…${error.slice(-200)}` : error),
-  );
-  return {
-    ...policy,
-    rules,
-    errors,
-    unresolved: [...unresolved],
-    bytes: bytesOf({ ...policy, rules }),
-    isClusterWide: policy.namespaceSelector !== undefined,
-  };
+  /** Undefined if it must be resolved again. */
+  resolved: Policy | undefined;
 }
 
 /** Names a policy of `namespace` in messages. */
@@ -71,10 +23,6 @@ export function policyName(
   namespace: string,
 ): string {
   return isClusterWide ? `ClusterMeshPolicy/${name}` : `${namespace}/${name}`;
-}
-
-function isOfCalledNamespace({ serviceAccount, namespace }: PolicyCaller): boolean {
-  return serviceAccount !== undefined && namespace === undefined;
 }
 
 /**
@@ -91,13 +39,13 @@ export class PolicySet {
   /** Caches the result of `of`, by namespace. */
   readonly #lists = new Map<string, readonly Policy[]>();
   readonly #staleRows = new Set<string>();
-  #areCopiesStale = false;
+  readonly #rows = new PolicyRows();
 
   constructor(callers: CallerIndex) {
     this.#callers = callers;
     callers.onChange = (reference) => {
       for (const stored of this.#byReference.of(reference))
-        if (stored.resolved.size > 0) this.#invalidate(stored);
+        if (stored.resolved !== undefined) this.#invalidate(stored);
     };
   }
 
@@ -117,24 +65,14 @@ export class PolicySet {
     this.#byKey.delete(key);
     if (before !== undefined) this.#index('delete', before);
     if (object === undefined) return;
-    const stored = {
-      object,
-      parsed: readPolicy(object),
-      resolved: new Map<string, Policy>(),
-      copies: 0,
-    };
-    this.#areCopiesStale = true;
+    const stored = { object, parsed: readPolicy(object), resolved: undefined };
     this.#byKey.set(key, stored);
     this.#index('add', stored);
   }
 
   /** Call it when a namespace was created, relabelled or deleted. */
   namespaceChanged(namespace: string): void {
-    this.#areCopiesStale = true;
-    for (const { resolved } of this.#byNamespace.of('')) {
-      resolved.delete(namespace);
-      this.#touch(namespace);
-    }
+    if (this.#byNamespace.of('').size > 0) this.#touch(namespace);
   }
 
   /** Resolves every policy again. */
@@ -149,7 +87,6 @@ export class PolicySet {
 
   /** Returns the policies that apply in a namespace: the cluster's, then its own, each sorted by name. */
   of(namespace: string): readonly Policy[] {
-    this.#countCopies();
     const list =
       this.#lists.get(namespace) ??
       withinSizeLimit(this.#storedFor(namespace).map((stored) => this.#resolve(stored, namespace)));
@@ -179,46 +116,9 @@ export class PolicySet {
 
   /** Returns the table rows that may have changed since the last call. */
   refresh(): Row[] {
-    this.#countCopies();
-    const rows = [...this.#staleRows].map((namespace) => {
-      const { enforcing = [], audit = [] } = Object.groupBy(
-        this.of(namespace),
-        ({ isEnforcing }) => (isEnforcing ? 'enforcing' : 'audit'),
-      );
-      const isAudited = audit.some(hasRequestRules) && findAuditGap(audit) === undefined;
-      const forRow = (list: readonly Policy[]) =>
-        list.map(({ name, generation = 0, selector, rules }) => ({
-          name,
-          generation,
-          selector,
-          rules,
-        }));
-      const enforced = {
-        policies: forRow(enforcing),
-        ...(isAudited && { audited: forRow(audit) }),
-      };
-      return {
-        key: policyKey(namespace),
-        enforced: enforcing.length > 0 || isAudited ? withinMessage(enforced) : null,
-      };
-    });
+    const stale = new Map(this.#staleRows.values().map((name) => [name, this.of(name)]));
     this.#staleRows.clear();
-    return rows;
-  }
-
-  /** Counts once for a series of changes, because a list of the namespaces reports each of them. */
-  #countCopies(): void {
-    if (!this.#areCopiesStale) return;
-    this.#areCopiesStale = false;
-    for (const stored of this.#byNamespace.of('')) {
-      const { parsed, resolved, copies: before } = stored;
-      stored.copies = this.#callers.namespacesMatching(parsed.namespaceSelector ?? []).length;
-      if (stored.copies === before) continue;
-      this.staleStatuses.add('');
-      const isAtLimit = (one: Policy) =>
-        one.errors.length > parsed.errors.length || !fitsCluster(one, stored.copies);
-      if (resolved.values().some(isAtLimit)) this.#invalidate(stored);
-    }
+    return this.#rows.change(stale);
   }
 
   #storedFor(namespace: string): StoredPolicy[] {
@@ -228,14 +128,9 @@ export class PolicySet {
     return [...clusterWide, ...this.#byNamespace.of(namespace)];
   }
 
-  #resolve({ parsed, resolved, copies }: StoredPolicy, namespace: string): Policy {
-    // Most ClusterMeshPolicies resolve alike everywhere, and then all namespaces share one copy.
-    const varies = parsed.rules.some(({ from }) => from.some(isOfCalledNamespace));
-    const key = varies ? namespace : parsed.namespace;
-    const policy =
-      resolved.get(key) ?? withinClusterLimit(resolvePolicy(parsed, this.#callers, key), copies);
-    resolved.set(key, policy);
-    return policy;
+  #resolve(stored: StoredPolicy, namespace: string): Policy {
+    stored.resolved ??= resolvePolicy(stored.parsed, this.#callers);
+    return inNamespace(stored.parsed, stored.resolved, namespace, this.#callers);
   }
 
   #index(verb: 'add' | 'delete', stored: StoredPolicy): void {
@@ -246,11 +141,9 @@ export class PolicySet {
     this.#invalidate(stored);
   }
 
-  #invalidate({
-    parsed: { namespace, namespaceSelector: selector },
-    resolved,
-  }: StoredPolicy): void {
-    resolved.clear();
+  #invalidate(stored: StoredPolicy): void {
+    const { namespace, namespaceSelector: selector } = stored.parsed;
+    stored.resolved = undefined;
     this.#touch(namespace);
     for (const name of selector ? this.#callers.namespacesMatching(selector) : [])
       this.#touch(name);
@@ -262,16 +155,3 @@ export class PolicySet {
     if (namespace !== '') this.#staleRows.add(namespace);
   }
 }
-
-/**
- * Shrinks a row that would exceed an RPC message, and so stop the table for every agent. Only the policies that
- * `withinSizeLimit` has emptied can add that much. Of those that select every pod and allow nobody, one is enough.
- */
-function withinMessage(row: NonNullable<Row['enforced']>): NonNullable<Row['enforced']> {
-  if (JSON.stringify(row).length <= maxRowBytes) return row;
-  const isEmpty = ({ selector, rules }: ResolvedPolicy) => selector.length + rules.length === 0;
-  const first = row.policies.find(isEmpty);
-  return { policies: row.policies.filter((one) => one === first || !isEmpty(one)) };
-}
-
-const maxRowBytes = 3.75 * 1024 * 1024;

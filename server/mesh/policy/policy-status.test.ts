@@ -7,7 +7,7 @@ import { meshService } from '../../../common/rpc/services/server-mesh.ts';
 import { meshPod, meshPolicy, meshWorld } from '../../../testkit/mesh/mesh-world.ts';
 import { objectOf } from '../../../testkit/server/registrar.ts';
 import { podMessages } from '../report/pod-messages.ts';
-import { policyStatus, type PolicyStatus } from './policy-status.ts';
+import { statusIn, type PolicyStatus } from './policy-status.ts';
 
 const policyOf = (generation: number, ...ports: number[]) => {
   const policy = meshPolicy('shop/orders', [{ from: [{ serviceAccount: 'web' }], ports }]);
@@ -42,7 +42,7 @@ async function shop(t: TestContext, pods = 1) {
   const status = async (afterMs = 7_000) => {
     await world.clock.advance(afterMs);
     const [own, other] = [world.mesh, second].map((mesh) =>
-      policyStatus(mesh, mesh.policies.of('shop')[0]!, mesh.objects.podsByNamespace.of('shop')),
+      statusIn(mesh, 'shop', mesh.policies.of('shop').at(-1)!),
     );
     assert.deepEqual(own, other);
     const stored = world.cluster.find(meshPoliciesPath(''), 'shop/orders')?.status;
@@ -73,6 +73,23 @@ test('a policy is enforced when the sidecar has accepted its present generation,
   assert.match((await podMessages(mesh, 'shop'))[0]?.policy_warning ?? '', /has not accepted/);
   report();
   assert.partialDeepStrictEqual(await status(), { status: 'True', observedGeneration: 3 });
+});
+
+test('a change of another policy rewrites no status, unless the sidecar is slow to accept it', async (t) => {
+  const { report, status, apply, clock, cluster } = await shop(t);
+  report();
+  await status();
+  cluster.requests.length = 0;
+  await apply(meshPolicy('shop/all', [], { podSelector: {} }));
+  await clock.advance(600);
+  report();
+  await status();
+  assert.deepEqual(
+    cluster.requests.filter((one) => one.endsWith('/orders/status')),
+    [],
+  );
+  await apply(meshPolicy('shop/more', [], { podSelector: {} }));
+  assert.equal((await status(9_000)).reason, 'Pending');
 });
 
 test("Envoy's rejection shows in the status, as printable text", async (t) => {

@@ -5,8 +5,10 @@ import type { Pod } from '../model/facts.ts';
 import { findMissingBundle, foreignDomainsOf, type Federation } from '../model/federation.ts';
 import type { MeshObjects } from '../model/mesh-objects.ts';
 import { findDependencyPods, type ServerDependency } from '../model/server-dependencies.ts';
+import { describeFindings, findingsOf, type PodFinding } from './pod-findings.ts';
 import { findMistakes } from './policy-mistakes.ts';
-import type { Policy, PolicySet } from './policy-set.ts';
+import type { PolicySet } from './policy-set.ts';
+import type { Policy } from './resolve-policy.ts';
 import { staleTableMessage, type SidecarStates } from './sidecar-states.ts';
 import { findClusterLimitWarning } from './size-limit.ts';
 
@@ -42,79 +44,138 @@ export function findEnforcementGap({ sidecar }: Pod): string | undefined {
     : undefined;
 }
 
-/** Returns the status of a policy in one namespace, or for the empty one that of a ClusterMeshPolicy as a whole. */
-export function statusIn(mesh: StatusMesh, namespace: string, policy: Policy): PolicyStatus {
+/** What the pods of one namespace add to the status of a policy. */
+export interface Tally {
+  readonly selected: number;
+  readonly running: number;
+  readonly enforced: number;
+  readonly reasons: readonly (string | undefined)[];
+  readonly workloads: readonly string[];
+  readonly mistakes: readonly string[];
+  readonly dependencies: readonly PodFinding[];
+  readonly gaps: readonly PodFinding[];
+  readonly unproved: readonly PodFinding[];
+  readonly stale: readonly PodFinding[];
+  /** One list for each kind of warning. */
+  readonly warnings: readonly (readonly PodFinding[])[];
+}
+
+/**
+ * Returns the status of a policy in one namespace, or for the empty one that of a ClusterMeshPolicy as a whole. `tallyIn`
+ * can supply that policy's tallies from a cache.
+ */
+export function statusIn(
+  mesh: StatusMesh,
+  namespace: string,
+  policy: Policy,
+  tallyIn = (name: string) => clusterTally(mesh, name, policy),
+): PolicyStatus {
   const { objects, policies } = mesh;
-  if (namespace !== '') return policyStatus(mesh, policy, objects.podsByNamespace.of(namespace));
+  if (namespace !== '')
+    return statusOf(policy, [tallyOf(mesh, policy, objects.podsByNamespace.of(namespace))]);
   const selected = policies.selectedBy(policy.name);
-  // A policy for all namespaces would never count as enforced if the pods that are not meant to be in the mesh counted.
-  const pods = selected.flatMap((name) => {
-    const isMeshed = objects.namespaces.get(name)?.mode !== undefined;
-    return [...objects.podsByNamespace.of(name)].filter(
-      ({ sidecar, exemption }) => sidecar !== undefined || (isMeshed && exemption === undefined),
-    );
-  });
   // A copy has an error of its own if it does not fit into its namespace.
   const copies = selected.flatMap((name) =>
     policies.of(name).filter((one) => one.isClusterWide && one.name === policy.name),
   );
   const errors = new Set([policy, ...copies].flatMap((one) => one.errors));
-  const status = policyStatus(mesh, { ...policy, errors: [...errors] }, pods);
-  const warning = findClusterLimitWarning(policy, selected.length);
-  if (warning === undefined) return status;
-  return { ...status, warnings: [warning, ...status.warnings].slice(0, maxListed) };
+  // The empty tally has the mistakes that need no pod.
+  return statusOf({ ...policy, errors: [...errors] }, [
+    tallyOf(mesh, policy, []),
+    ...selected.map(tallyIn),
+  ]);
 }
 
-/** Computes a policy's status: the pods that it selects, those whose sidecars have accepted it, and warnings where it is not fully effective. */
-export function policyStatus(mesh: StatusMesh, policy: Policy, all: Iterable<Pod>): PolicyStatus {
+/** Returns the tally of a ClusterMeshPolicy in one of its namespaces. */
+export function clusterTally(mesh: StatusMesh, namespace: string, policy: Policy): Tally {
+  // A policy for all namespaces would never count as enforced if the pods that are not meant to be in the mesh counted.
+  const isMeshed = mesh.objects.namespaces.get(namespace)?.mode !== undefined;
+  const pods = [...mesh.objects.podsByNamespace.of(namespace)].filter(
+    ({ sidecar, exemption }) => sidecar !== undefined || (isMeshed && exemption === undefined),
+  );
+  return tallyOf(mesh, policy, pods);
+}
+
+function tallyOf(mesh: StatusMesh, policy: Policy, all: Iterable<Pod>): Tally {
   const pods = [...all].filter(({ labels }) => matchesRequirements(policy.selector, labels));
   const enforceable = pods.filter((pod) => findEnforcementGap(pod) === undefined);
-  const gaps = describePods(pods, findEnforcementGap);
   const running = enforceable.filter((pod) => mesh.sidecars.needsProof(pod));
   const proofs = new Map(running.map((pod) => [pod, mesh.sidecars.findMissingProof(pod)]));
   const unproved = policy.isEnforcing ? running.filter((pod) => proofs.get(pod)) : [];
-  const unprovedLines = describePods(unproved, (pod) => proofs.get(pod)?.message);
-  const reasons = new Set<string | undefined>(unproved.map((pod) => proofs.get(pod)?.reason));
-  if (gaps.length > 0) reasons.add('NotEnforced');
-  const stale = running.filter((pod) => mesh.sidecars.hasStaleTable(pod));
-  const workloads = new Set(
-    pods.map(({ workload }) => (policy.isClusterWide ? workload : workload.replace(/.*?\//, ''))),
+  const ownPrefix = `spiffe://${mesh.trustDomain}/`;
+  const others = policy.rules.flatMap(({ callers }) =>
+    callers.filter((id) => !id.startsWith(ownPrefix)),
   );
-  const foreign = foreignDomainsOf(
-    mesh.trustDomain,
-    policy.rules.flatMap(({ callers }) => callers),
-  );
+  const foreign = foreignDomainsOf(mesh.trustDomain, others);
+  const allowsPlaintext = others.some((one) => one.startsWith(plaintextCaller));
   const needed = findDependencyPods(mesh);
-  const warnings = [
-    ...describePods(needed.size > 0 ? enforceable : [], (pod) => {
+  return {
+    selected: pods.length,
+    running: running.length,
+    enforced: policy.isEnforcing ? running.length - unproved.length : 0,
+    reasons: [...new Set(unproved.map((pod) => proofs.get(pod)?.reason))],
+    workloads: [...new Set(pods.map(({ workload }) => workload))].sort().slice(0, maxListed),
+    mistakes: findMistakes(mesh.objects, policy, pods, (namespace) => mesh.policies.of(namespace)),
+    dependencies: findingsOf(enforceable, (pod) => {
       const warning = needed.get(pod);
       return warning && `${warning.message}; ${warning.fix}`;
     }),
-    ...policy.unresolved.map((caller) => `${caller} has no registered identity and allows nobody`),
-    ...gaps,
-    ...describePods(stale, () => staleTableMessage),
-    ...findTooManyGrants(policy),
-    ...findMistakes(mesh.objects, policy, pods, (namespace) => mesh.policies.of(namespace)),
-    ...describePods(enforceable, findBypass),
-    ...describePods(foreign.length > 0 ? enforceable : [], (pod) =>
-      pod.sidecar?.isFederated
-        ? findMissingBundle(mesh, pod, foreign)
-        : 'refuses callers of other trust domains, although a rule allows them; annotate it with sigil/federated-callers=true',
+    gaps: findingsOf(pods, findEnforcementGap),
+    unproved: findingsOf(unproved, (pod) => proofs.get(pod)?.message),
+    stale: findingsOf(running, (pod) =>
+      mesh.sidecars.hasStaleTable(pod) ? staleTableMessage : undefined,
     ),
-    ...describePods(enforceable, (pod) => findClosedPermissivePort(policy, pod)),
-    ...describePods(enforceable, (pod) => findIneffectiveHttpRule(policy, pod)),
-    ...describePods(policy.isEnforcing ? enforceable : [], findOpenStart),
-    ...describePods(allowsPlaintext(policy) ? enforceable : [], findPlaintextRefusal),
+    warnings: [
+      findingsOf(enforceable, findBypass),
+      findingsOf(foreign.length > 0 ? enforceable : [], (pod) =>
+        pod.sidecar?.isFederated
+          ? findMissingBundle(mesh, pod, foreign)
+          : 'refuses callers of other trust domains, although a rule allows them; annotate it with sigil/federated-callers=true',
+      ),
+      findingsOf(enforceable, (pod) => findClosedPermissivePort(policy, pod)),
+      findingsOf(enforceable, (pod) => findIneffectiveHttpRule(policy, pod)),
+      findingsOf(policy.isEnforcing ? enforceable : [], findOpenStart),
+      findingsOf(allowsPlaintext ? enforceable : [], findPlaintextRefusal),
+    ],
+  };
+}
+
+/** Adds up a policy's status: the pods that it selects, those whose sidecars have accepted it, and warnings where it is not fully effective. */
+function statusOf(policy: Policy, tallies: readonly [Tally, ...Tally[]]): PolicyStatus {
+  const sum = (field: 'selected' | 'running' | 'enforced') =>
+    tallies.reduce((all, one) => all + one[field], 0);
+  const lines = (pick: (tally: Tally) => readonly PodFinding[]) =>
+    describeFindings(tallies.flatMap(pick));
+  const gaps = lines((one) => one.gaps);
+  const reasons = new Set(tallies.flatMap((one) => one.reasons));
+  if (gaps.length > 0) reasons.add('NotEnforced');
+  const workloads = tallies
+    .flatMap((one) => one.workloads)
+    .sort()
+    .slice(0, maxListed);
+  const warnings = [
+    findClusterLimitWarning(policy) ?? [],
+    lines((one) => one.dependencies),
+    policy.unresolved.map((caller) => `${caller} has no registered identity and allows nobody`),
+    gaps,
+    lines((one) => one.stale),
+    findTooManyGrants(policy),
+    // Each namespace may add a mistake, and these must not displace the warnings about pods.
+    [...new Set(tallies.flatMap((one) => one.mistakes))].slice(0, maxListed / 2),
+    ...tallies[0].warnings.map((_, kind) => lines((one) => one.warnings[kind] ?? [])),
   ];
   return {
-    selectedPods: pods.length,
-    enforcedPods: policy.isEnforcing ? running.length - unproved.length : 0,
-    workloads: [...workloads].sort().slice(0, maxListed),
-    warnings: warnings.slice(0, maxListed),
+    selectedPods: sum('selected'),
+    enforcedPods: sum('enforced'),
+    workloads: policy.isClusterWide ? workloads : workloads.map((one) => one.replace(/.*?\//, '')),
+    warnings: warnings.flat().slice(0, maxListed),
     conditions: [
       {
         type: 'Enforced',
-        ...enforcedCondition(policy, running.length, reasons, [...gaps, ...unprovedLines]),
+        ...enforcedCondition(policy, sum('running'), reasons, [
+          ...gaps,
+          ...lines((one) => one.unproved),
+        ]),
       },
       { type: 'Valid', ...validCondition(policy) },
     ],
@@ -216,23 +277,6 @@ function findPlaintextRefusal({ sidecar }: Pod): string | undefined {
   return sidecar?.mode === 'strict' && sidecar.permissivePorts.length === 0
     ? 'strict mode refuses plaintext callers, although a rule allows them'
     : undefined;
-}
-
-function allowsPlaintext({ rules }: Policy): boolean {
-  return rules.some(({ callers }) => callers.some((one) => one.startsWith(plaintextCaller)));
-}
-
-/** Returns one line for each distinct finding, with the first pod that has it. */
-export function describePods(
-  pods: readonly Pod[],
-  find: (pod: Pod) => string | undefined,
-): string[] {
-  const lines = [...Map.groupBy(pods, find)].flatMap(([finding, group]) => {
-    if (finding === undefined) return [];
-    const [first] = group.map(({ key }) => key).sort();
-    return `pod ${first}${group.length > 1 ? ` and ${group.length - 1} more` : ''}: ${finding}`;
-  });
-  return lines.sort();
 }
 
 const maxListed = 32;

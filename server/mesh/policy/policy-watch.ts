@@ -65,12 +65,20 @@ export class PolicyWatch {
     });
   }
 
-  /** Throws UNAVAILABLE unless all policies are known. */
-  checkComplete(): void {
+  get isFollowing(): boolean {
+    return this.#watch.isFollowing;
+  }
+
+  get failure(): unknown {
+    return this.#watch.failure;
+  }
+
+  /** Returns UNAVAILABLE unless all policies are known. */
+  findError(): SpiffeError | undefined {
     const { isComplete, failure } = this.#watch;
-    if (isComplete) return;
+    if (isComplete) return undefined;
     const reason = failure === undefined ? 'they are being listed' : messageOf(failure);
-    throw new SpiffeError(
+    return new SpiffeError(
       'UNAVAILABLE',
       `the mesh policies of the cluster are not known: ${reason}`,
     );

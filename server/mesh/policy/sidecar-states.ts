@@ -17,7 +17,8 @@ import type { MeshObjects } from '../model/mesh-objects.ts';
 import { hasHeartbeat } from '../observations/coverage.ts';
 import { namespaceOf } from '../observations/fact.ts';
 import type { ObservationMirror } from '../observations/observation-mirror.ts';
-import type { Policy, PolicySet } from './policy-set.ts';
+import type { PolicySet } from './policy-set.ts';
+import type { Policy } from './resolve-policy.ts';
 
 interface Mesh {
   readonly objects: MeshObjects;
@@ -38,8 +39,8 @@ export class SidecarStates {
   readonly #mesh: Mesh;
   /** By the list of a namespace's policies, which is replaced when one of them changes. */
   readonly #wanted = new WeakMap<readonly Policy[], WeakMap<Pod, string>>();
-  /** The reports at the last call of `changedNamespaces`, by node. */
-  #seen = new Map<string, SidecarReport | undefined>();
+  /** The reports at the last call of `changedNamespaces`, by node; without one, whether its agent was connected. */
+  #seen = new Map<string, SidecarReport | boolean>();
   #wasStale = false;
   #wasFailing = false;
 
@@ -121,21 +122,35 @@ export class SidecarStates {
   /** Returns the namespaces for whose pods an answer may have changed since the last call, other than by a pod or a policy. */
   changedNamespaces(): Iterable<string> {
     const { nodeUids, namespaces } = this.#mesh.objects;
+    const { observations, clock } = this.#mesh;
     const before = this.#seen;
-    this.#seen = new Map(nodeUids.keys().map((node) => [node, this.#findReport(node)]));
+    this.#seen = new Map(
+      nodeUids
+        .keys()
+        .map((node) => [
+          node,
+          this.#findReport(node) ?? hasHeartbeat(observations, node, clock.now()),
+        ]),
+    );
     const [wasStale, wasFailing] = [this.#wasStale, this.#wasFailing];
-    this.#wasFailing = this.#mesh.observations.isFailing;
+    this.#wasFailing = observations.isFailing;
     this.#wasStale = this.#isOwnTableStale;
     if (wasStale !== this.#wasStale || wasFailing !== this.#wasFailing) return namespaces.keys();
 
+    if (before.size !== this.#seen.size) return namespaces.keys();
     const changed = new Set<string>();
     for (const [node, report] of this.#seen) {
       const previous = before.get(node);
       if (previous === report) continue;
       // A node that starts or stops reporting also concerns the pods that its reports lack.
-      if (previous === undefined || report === undefined) return namespaces.keys();
-      for (const { pod } of [...previous.sidecars, ...report.sidecars])
-        changed.add(namespaceOf(pod));
+      if (
+        typeof previous !== 'object' ||
+        typeof report !== 'object' ||
+        previous.is_table_stale !== report.is_table_stale
+      )
+        return namespaces.keys();
+      for (const line of linesOf(previous).symmetricDifference(linesOf(report)))
+        changed.add(namespaceOf(line));
     }
     return changed;
   }
@@ -162,6 +177,10 @@ export class SidecarStates {
     digests.set(pod, digest);
     return digest;
   }
+}
+
+function linesOf({ sidecars }: SidecarReport): Set<string> {
+  return new Set(sidecars.map((one) => `${one.pod} ${one.accepted_policies} ${one.rejection}`));
 }
 
 export const staleTableMessage =

@@ -28,30 +28,48 @@ export function withinSizeLimit<T extends SizedPolicy>(policies: readonly T[]): 
       const fitted =
         usedBytes + policy.bytes <= maxBytes
           ? policy
-          : shrunk(policy, usedBytes, maxBytes, tooLarge);
+          : { ...shrunk(policy, usedBytes, maxBytes), parts: undefined };
       usedBytes += fitted.bytes;
       return fitted;
     });
 }
 
 /**
- * Bounds what a ClusterMeshPolicy adds to the table, which has a copy of it for each of its `copies` namespaces. Every agent
- * gets them all again when a caller changes. Returns the policy itself if it fits.
+ * Cuts a ClusterMeshPolicy that no namespace has room for. New accounts alone can cause that, so its largest rules keep
+ * their first callers, and half of the room stays for other policies.
  */
-export function withinClusterLimit<T extends SizedPolicy>(policy: T, copies: number): T {
-  if (fitsCluster(policy, copies)) return policy;
-  return shrunk(policy, 0, maxClusterBytes / copies, tooLargeForCluster);
+export function withinClusterLimit<T extends SizedPolicy>(policy: T): T {
+  if (policy.isClusterWide !== true || policy.bytes <= maxBytes) return policy;
+  let { rules } = policy;
+  let kept = Math.max(...rules.map(({ callers }) => callers.length));
+  while (kept > 0 && bytesOf({ ...policy, rules }) > maxBytes / 2) {
+    kept = Math.floor(kept * 0.8);
+    rules = rules.map((rule) =>
+      rule.callers.length > kept ? { ...rule, callers: rule.callers.slice(0, kept) } : rule,
+    );
+  }
+  const errors = rules.flatMap((rule, index) =>
+    rule === policy.rules[index]
+      ? []
+      : `spec.rules[${index}]: the policy exceeds 2 MiB with its SPIFFE IDs (${clusterRemedy}); the rule allows only its first ${kept} callers in alphabetical order`,
+  );
+  const bytes = bytesOf({ ...policy, rules });
+  return { ...policy, rules, bytes, errors: [...policy.errors, ...errors] };
 }
 
-export function fitsCluster({ bytes }: SizedPolicy, copies: number): boolean {
-  return bytes * copies <= maxClusterBytes;
+/** Returns a warning for a ClusterMeshPolicy that new callers may soon bring to its limit. */
+export function findClusterLimitWarning({ isClusterWide, bytes }: SizedPolicy): string | undefined {
+  return isClusterWide === true && bytes > maxBytes / 2
+    ? `takes more than half of the 2 MiB that the policies of a namespace may have, beyond which rules lose callers; ${clusterRemedy}`
+    : undefined;
 }
 
-/** Returns a warning for a ClusterMeshPolicy that new namespaces or callers may soon bring to its limit. */
-export function findClusterLimitWarning(policy: SizedPolicy, copies: number): string | undefined {
-  return fitsCluster(policy, 2 * copies)
-    ? undefined
-    : `takes more than half of the 8 MiB that it may have in all its namespaces together, beyond which its largest rules allow nobody; ${clusterRemedy}`;
+/** Bounds a ClusterMeshPolicy for agents before 0.5, which get a copy of it for each of its `copies` namespaces. */
+export function withinCopyLimit(policy: ResolvedPolicy, copies: number): ResolvedPolicy {
+  const bytes = bytesOf(policy);
+  if (bytes * copies <= maxCopiedBytes) return policy;
+  const sized = { ...policy, bytes, isEnforcing: true, errors: [] };
+  return { ...policy, rules: shrunk(sized, 0, maxCopiedBytes / copies).rules };
 }
 
 /** Returns why sidecars do not audit requests for a namespace with these policies: the row must fit into one RPC message. */
@@ -72,28 +90,27 @@ export function bytesOf({ name, selector, rules }: ResolvedPolicy): number {
 }
 
 function bytesOfRule(rule: ResolvedRule): number {
+  const known = ruleBytes.get(rule);
+  if (known !== undefined) return known;
   const repeated = JSON.stringify(rule.callers).length * Math.max(0, spansOf(rule).length - 1);
-  return JSON.stringify(rule).length + repeated;
+  const bytes = JSON.stringify(rule).length + repeated;
+  ruleBytes.set(rule, bytes);
+  return bytes;
 }
 
 /** Returns the policy with as many of its rules as fit, the smallest first. The others keep their places, without callers. */
-function shrunk<T extends SizedPolicy>(
-  policy: T,
-  usedBytes: number,
-  limit: number,
-  reason: string,
-): T {
+function shrunk<T extends SizedPolicy>(policy: T, usedBytes: number, limit: number): T {
   const noRule = { callers: [], ports: [] };
   const rules: ResolvedRule[] = policy.rules.map(() => noRule);
   let bytes = bytesOf({ ...policy, rules });
-  if (usedBytes + bytes > limit) return emptied(policy, usedBytes, reason);
+  if (usedBytes + bytes > limit) return emptied(policy, usedBytes);
   const bySize = policy.rules
     .map((rule, index) => ({ rule, index, more: bytesOfRule(rule) - bytesOfRule(noRule) }))
     .sort((a, b) => a.more - b.more);
   const errors = [...policy.errors];
   for (const { rule, index, more } of bySize) {
     if (usedBytes + bytes + more > limit) {
-      errors.push(`spec.rules[${index}]: ${reason}; the rule allows nobody`);
+      errors.push(`spec.rules[${index}]: ${tooLarge}; the rule allows nobody`);
       continue;
     }
     rules[index] = rule;
@@ -102,17 +119,18 @@ function shrunk<T extends SizedPolicy>(
   return { ...policy, rules, bytes, errors };
 }
 
-function emptied<T extends SizedPolicy>(policy: T, usedBytes: number, reason: string): T {
+function emptied<T extends SizedPolicy>(policy: T, usedBytes: number): T {
   const keepsSelector = usedBytes <= maxBytesWithSelectors;
-  const error = `spec: ${reason}; the policy ${keepsSelector ? '' : 'selects every pod of the namespace and '}allows nobody`;
+  const error = `spec: ${tooLarge}; the policy ${keepsSelector ? '' : 'selects every pod of the namespace and '}allows nobody`;
   const rest = { ...policy, selector: keepsSelector ? policy.selector : [], rules: [] };
   return { ...rest, bytes: bytesOf(rest), errors: [...policy.errors, error] };
 }
 
+/** All namespaces share the rules of a ClusterMeshPolicy. */
+const ruleBytes = new WeakMap<ResolvedRule, number>();
 const tooLarge = 'the enforcing policies of the namespace exceed 2 MiB with their SPIFFE IDs';
-const clusterRemedy = 'name fewer callers or ports, or select fewer namespaces';
-const tooLargeForCluster = `the policy exceeds 8 MiB with its SPIFFE IDs in all its namespaces together (${clusterRemedy})`;
-const maxClusterBytes = 8 * 1024 * 1024;
+const clusterRemedy = 'name fewer callers or ports';
+const maxCopiedBytes = 8 * 1024 * 1024;
 const maxAuditedBytes = 1024 * 1024;
 const maxBytes = 2 * 1024 * 1024;
 const maxBytesWithSelectors = 3 * 1024 * 1024;

@@ -2,17 +2,27 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../../common/clock/clock.ts';
 import { KubeApiError, type KubeClient } from '../../../common/kube/kube-client.ts';
+import type { KubeObject } from '../../../common/kube/kube-object.ts';
 import { isJsonObject } from '../../../common/text/json-object.ts';
 import { clusterPoliciesPath, meshPoliciesPath } from '../../../mesh/policy/resource.ts';
-import { statusIn, type StatusMesh } from './policy-status.ts';
+import { clusterTally, statusIn, type StatusMesh, type Tally } from './policy-status.ts';
+import type { Policy } from './resolve-policy.ts';
+
+type Mesh = StatusMesh & { readonly updater: { readonly isRelisting: boolean } };
 
 /** Writes the status of each policy whose stored status differs from the computed one. */
 export class StatusWriter {
-  readonly #mesh: StatusMesh;
+  readonly #mesh: Mesh;
   readonly #client: Pick<KubeClient, 'mergePatch'>;
   readonly #clock: Clock;
+  /** The namespaces whose statuses must be computed again. */
+  readonly #queue = new Set<string>();
+  /** By namespace: the tallies of its ClusterMeshPolicies. */
+  readonly #tallies = new Map<string, WeakMap<Policy, Tally>>();
+  readonly #pendingSinceMs = new WeakMap<KubeObject, number>();
+  #podsInTurn = 0;
 
-  constructor(mesh: StatusMesh, client: Pick<KubeClient, 'mergePatch'>, clock: Clock) {
+  constructor(mesh: Mesh, client: Pick<KubeClient, 'mergePatch'>, clock: Clock) {
     this.#mesh = mesh;
     this.#client = client;
     this.#clock = clock;
@@ -20,19 +30,29 @@ export class StatusWriter {
 
   /** Rejects with the first failure. A namespace that fails, or has too many writes, continues in the next call, after all others. */
   async write(signal: AbortSignal): Promise<void> {
-    const { policies, sidecars } = this.#mesh;
-    for (const namespace of sidecars.changedNamespaces()) policies.staleStatuses.add(namespace);
-    // A ClusterMeshPolicy may select the pods of any of them.
-    if (policies.staleStatuses.size > 0) policies.staleStatuses.add('');
-    for (const namespace of [...policies.staleStatuses]) {
-      policies.staleStatuses.delete(namespace);
+    for (const namespace of this.#mesh.sidecars.changedNamespaces())
+      this.#mesh.policies.staleStatuses.add(namespace);
+    this.#queueChanges();
+    this.#podsInTurn = 0;
+    for (const namespace of [...this.#queue]) {
+      this.#queue.delete(namespace);
       try {
         await this.#writeSome(namespace, signal);
       } catch (error) {
-        policies.staleStatuses.add(namespace);
+        this.#queue.add(namespace);
         if (!(error instanceof KubeApiError && error.status === 404)) throw error;
       }
     }
+  }
+
+  #queueChanges(): void {
+    const { staleStatuses } = this.#mesh.policies;
+    for (const namespace of staleStatuses) {
+      this.#tallies.delete(namespace);
+      // A ClusterMeshPolicy may select the pods of any of them.
+      this.#queue.add(namespace).add('');
+    }
+    staleStatuses.clear();
   }
 
   async #writeSome(namespace: string, signal: AbortSignal): Promise<void> {
@@ -41,22 +61,32 @@ export class StatusWriter {
     for (const { name } of policies.definedIn(namespace)) {
       if (await this.#writeOne(namespace, name, signal)) writes++;
       if (writes < maxWritesPerTurn) continue;
-      policies.staleStatuses.add(namespace);
+      this.#queue.add(namespace);
       return;
     }
   }
 
-  /** Returns false if the stored status is current. */
+  /** Returns false if it wrote nothing. */
   async #writeOne(namespace: string, name: string, signal: AbortSignal): Promise<boolean> {
-    const { objects, policies } = this.#mesh;
-    const pods = namespace === '' ? objects.pods : objects.podsByNamespace.of(namespace);
-    if (pods.size > maxPodsPerTurn) await nextTurn();
+    const { policies, updater } = this.#mesh;
+    const findPolicy = () => policies.definedIn(namespace).find((one) => one.name === name);
+    await this.#yieldBefore(namespace);
+    if (namespace === '') await this.#countAhead(findPolicy());
+    // Some pods may be unknown during a list, and what it does to a status would be undone within seconds.
+    if (updater.isRelisting) return this.#postpone(namespace);
     // Both are looked up again, because the policy may have changed during an earlier write.
     const object = policies.findObject(namespace, name);
-    const policy = policies.definedIn(namespace).find((one) => one.name === name);
+    const policy = findPolicy();
     if (object === undefined || policy === undefined) return false;
-    const found = statusIn(this.#mesh, namespace, policy);
+    const found = statusIn(this.#mesh, namespace, policy, (one) => this.#tallyIn(one, policy));
     const stored = [object.status?.['conditions']].flat().filter(isJsonObject);
+    const isOnlyPending =
+      found.conditions[0].reason === 'Pending' &&
+      found.selectedPods === object.status?.['selectedPods'] &&
+      stored[0]?.['status'] === 'True' &&
+      stored[0]['observedGeneration'] === object.metadata.generation;
+    if (!isOnlyPending) this.#pendingSinceMs.delete(object);
+    else if (this.#isInGracePeriod(object)) return this.#postpone(namespace);
     const now = new Date(this.#clock.now()).toISOString().replace(/\.\d+/, '');
     const conditions = found.conditions.map((condition) => ({
       ...condition,
@@ -72,7 +102,50 @@ export class StatusWriter {
     await this.#client.mergePatch(path, { status }, signal);
     return true;
   }
+
+  #postpone(namespace: string): false {
+    this.#queue.add(namespace);
+    return false;
+  }
+
+  /**
+   * A sidecar acknowledges all its policies together. So a new caller of a ClusterMeshPolicy makes every other policy
+   * pending for a moment, which would cost two writes for each.
+   */
+  #isInGracePeriod(object: KubeObject): boolean {
+    const nowMs = this.#clock.monotonic();
+    const sinceMs = this.#pendingSinceMs.get(object) ?? nowMs;
+    this.#pendingSinceMs.set(object, sinceMs);
+    return nowMs - sinceMs < graceMs;
+  }
+
+  /** Computes the missing tallies of a ClusterMeshPolicy over several turns of the event loop. */
+  async #countAhead(policy: Policy | undefined): Promise<void> {
+    if (policy === undefined) return;
+    for (const namespace of this.#mesh.policies.selectedBy(policy.name)) {
+      if (this.#tallies.get(namespace)?.has(policy)) continue;
+      await this.#yieldBefore(namespace);
+      this.#tallyIn(namespace, policy);
+    }
+    this.#queueChanges();
+  }
+
+  #tallyIn(namespace: string, policy: Policy): Tally {
+    const tallies = this.#tallies.get(namespace) ?? new WeakMap<Policy, Tally>();
+    const tally = tallies.get(policy) ?? clusterTally(this.#mesh, namespace, policy);
+    this.#tallies.set(namespace, tallies.set(policy, tally));
+    return tally;
+  }
+
+  /** Lets changes of the table go first, if the pods of this namespace would make the turn too long. */
+  async #yieldBefore(namespace: string): Promise<void> {
+    this.#podsInTurn += this.#mesh.objects.podsByNamespace.of(namespace).size;
+    if (this.#podsInTurn <= maxPodsPerTurn) return;
+    this.#podsInTurn = 0;
+    await nextTurn();
+  }
 }
 
-const maxPodsPerTurn = 500;
+const graceMs = 5_000;
+const maxPodsPerTurn = 2_000;
 const maxWritesPerTurn = 50;

@@ -10,7 +10,7 @@ import type { ClusterMesh } from '../cluster-mesh.ts';
 import { foreignDomainsOf } from '../model/federation.ts';
 import { findClosedPorts, observedWorkloads, type ObservedWorkload } from './observed-workloads.ts';
 import { selectsAll } from './policy-mistakes.ts';
-import { resolvePolicy, type Policy } from './policy-set.ts';
+import { resolvePolicy, type Policy } from './resolve-policy.ts';
 import { commentOf, policyText, type PolicyDraft, type RuleDraft } from './policy-text.ts';
 import { suggestRules } from './suggested-rules.ts';
 import { callerOf } from './verdict.ts';

@@ -14,7 +14,7 @@ import type { ClusterMesh } from '../cluster-mesh.ts';
 import { stableName } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
 import type { ObservedWorkload } from './observed-workloads.ts';
-import type { Policy } from './policy-set.ts';
+import type { Policy } from './resolve-policy.ts';
 import { flowText, requestRuleOf, type RuleDraft } from './policy-text.ts';
 import { accessOf, callerOf, decidingPolicies } from './verdict.ts';
 import { kindOf } from './workload-selector.ts';

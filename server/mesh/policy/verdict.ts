@@ -18,7 +18,8 @@ import type { Connection } from '../report/connection-log.ts';
 import type { CallerIndex } from './caller-index.ts';
 import { isDefaultDeny } from './policy-mistakes.ts';
 import { flowText, requestRuleOf } from './policy-text.ts';
-import { policyName, type Policy, type PolicySet } from './policy-set.ts';
+import { policyName, type PolicySet } from './policy-set.ts';
+import type { Policy } from './resolve-policy.ts';
 import { findEnforcementGap } from './policy-status.ts';
 
 /** The parts of a cluster's mesh that verdicts depend on. */
