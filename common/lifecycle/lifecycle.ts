@@ -78,11 +78,11 @@ export async function terminationSignal(): Promise<NodeJS.Signals> {
   return first;
 }
 
-/** Exits the process if it still runs after `ms`. The timer does not keep it alive. */
+/** Exits with code 0 if the process still runs after `ms`. The timer does not keep it alive. */
 export function exitAfter(ms: number, log: Logger): void {
   AbortSignal.timeout(ms).addEventListener('abort', () => {
     log.warn('Exiting without waiting any longer for a peer that does not answer');
-    process.exit(process.exitCode ?? 0);
+    process.exit(0);
   });
 }
 

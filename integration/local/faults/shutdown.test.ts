@@ -58,5 +58,5 @@ test('a restarted agent ends its calls to a silent server on SIGTERM', () =>
     const restarted = agent.launch();
     await restarted.printed(/Using the stored X509-SVID/);
     assert.equal(await terminate(restarted), 0);
-    assert.doesNotMatch(restarted.output, /Exiting without waiting/);
+    assert.match(restarted.output, /Failed to post the status.*shutting down/);
   }));
