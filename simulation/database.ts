@@ -4,47 +4,63 @@ import { parseTrustDomain } from '../common/spiffe/trust-domain.ts';
 import { certificatesToPem } from '../common/x509/pem.ts';
 import type { Datastore } from '../server/datastore/datastore.ts';
 import { openSqliteDatastore } from '../server/datastore/sqlite/sqlite-datastore.ts';
+import type { Snapshot } from '../server/datastore/takeover.ts';
 import { textOf } from './independent-verifier.ts';
 import { putFile } from './files.ts';
 
 export const trustDomain = parseTrustDomain('sim.test');
 
+export const databaseFaults = ['unreachable', 'silent', 'full', 'read-only'] as const;
+export type DatabaseFault = (typeof databaseFaults)[number];
+
 /** How one run of a server reaches the database. */
 interface Access {
   readonly isAlive: () => boolean;
-  readonly isReachable: () => boolean;
+  readonly findFault: () => DatabaseFault | undefined;
+  readonly sleep: (ms: number) => Promise<void>;
   /** Called before each write of the CA's state; it may kill the server. */
   readonly onWrite: () => void;
 }
 
 /** The database that all servers share. */
 export class Database {
-  readonly store = openSqliteDatastore({
-    path: ':memory:',
-    disableMigration: false,
-    codeVersion: 'simulated',
-    nowMs: 0,
-  });
+  store = this.#open();
+  /** When a fault last ended for a server. */
+  repairedAtMs = 0;
   /** The currently stored bundle of the trust domain. */
   bundle: Bundle | undefined;
   /** Every root that the bundle ever had. */
   readonly roots = new Set<string>();
 
-  constructor() {
-    const { bundles } = this.store;
-    const change = bundles.change.bind(bundles);
-    bundles.change = async (...args) => this.#published(await change(...args));
-  }
-
   get untaintedRoots(): readonly Uint8Array[] {
     return this.bundle?.x509Authorities.flatMap(({ der, tainted }) => (tainted ? [] : [der])) ?? [];
+  }
+
+  async backUp(): Promise<Snapshot> {
+    const { agents, bundles, entries, journals } = this.store;
+    const all = { size: 1000, token: '' };
+    return {
+      agents: (await agents.list({}, all)).items,
+      bundles: (await bundles.list(all)).items,
+      entries: (await entries.list({}, all)).items,
+      journals: (await journals.list(all)).items,
+      relationships: [],
+    };
+  }
+
+  /** Replaces the database with a backup. No server may be running. */
+  async restore(backup: Snapshot, nowMs: number): Promise<void> {
+    await this.store.close();
+    this.store = this.#open();
+    await this.store.takeover.replace(backup, nowMs, () => undefined);
+    this.bundle = undefined;
   }
 
   /**
    * Returns the store as one server sees it. A killed server can neither write nor receive
    * notifications.
    */
-  connect({ isAlive, isReachable, onWrite }: Access): Datastore {
+  connect({ isAlive, findFault, sleep, onWrite }: Access): Datastore {
     const guard = (part: object) =>
       new Proxy(part, {
         get: (_, name) => {
@@ -55,8 +71,13 @@ export class Database {
           return (...args: unknown[]): unknown => {
             if (isAlive() && (name === 'change' || part === this.store.journals)) onWrite();
             if (!isAlive()) return new Promise(() => undefined);
-            if (isReachable()) return Reflect.apply(method, part, args);
-            return Promise.reject(new SpiffeError('STORAGE_UNAVAILABLE', 'connection refused'));
+            const fault = findFault();
+            const isReadable = fault === 'full' || fault === 'read-only';
+            if (fault === undefined || (isReadable && readingMethod.test(String(name))))
+              return Reflect.apply(method, part, args);
+            const code = fault === 'read-only' ? 'STORAGE_FAILED' : 'STORAGE_UNAVAILABLE';
+            const fail = () => Promise.reject(new SpiffeError(code, `the database is ${fault}`));
+            return fault === 'silent' ? sleep(silenceMs).then(fail) : fail();
           };
         },
       });
@@ -64,6 +85,18 @@ export class Database {
       ([name, part]) => [name, guard(part as object)] as const,
     );
     return { ...this.store, ...Object.fromEntries(parts), close: () => Promise.resolve() };
+  }
+
+  #open(): Datastore {
+    const store = openSqliteDatastore({
+      path: ':memory:',
+      disableMigration: false,
+      codeVersion: 'simulated',
+      nowMs: 0,
+    });
+    const change = store.bundles.change.bind(store.bundles);
+    store.bundles.change = async (...args) => this.#published(await change(...args));
+    return store;
   }
 
   #subscribe(listener: () => void, isAlive: () => boolean): () => void {
@@ -81,3 +114,7 @@ export class Database {
     return bundle;
   }
 }
+
+const readingMethod = /^(find|list|count|since|revision)/;
+/** When the PostgreSQL client gives up. */
+const silenceMs = 12_000;

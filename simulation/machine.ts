@@ -53,6 +53,11 @@ export abstract class Machine {
     this.#skew = { offsetMs, drift, sinceMs: now };
   }
 
+  /** Ends a suspension, which the program sees as a jump of its wall clock. */
+  resume(): void {
+    this.#wrongUntilMs = this.#scheduler.now;
+  }
+
   /** Starts the program unless it is running. */
   start(): void {
     if (this.isRunning) return;

@@ -14,6 +14,8 @@ export interface Port extends Endpoint {
   readonly name: string;
   readonly credentials: () => TlsCredentials;
   readonly verifyClient: VerifyClient;
+  /** The answer of `/serving`, which the load balancer follows. */
+  readonly isServing: () => boolean;
   readonly connections: Set<Connection>;
 }
 
@@ -108,7 +110,7 @@ export class Network {
     isAlive: () => boolean,
   ): Promise<Connection> {
     await this.#scheduler.wait(nic.delayMs);
-    const ports = [...this.ports];
+    const ports = [...this.ports].filter((one) => one.isServing());
     const port = ports[this.#random(Math.max(ports.length, 1))];
     if (!isAlive() || !nic.isUp || port === undefined)
       throw failure('UNAVAILABLE', 'connect ECONNREFUSED');

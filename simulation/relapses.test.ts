@@ -51,6 +51,8 @@ const searches: Record<string, [kinds: string, seed: number, violation: RegExp]>
   tokenIsKeptForAnyAudience: ['podIsReplaced', 1, /for the audience/],
   audiencesShareOneRequest: ['podIsReplaced', 1, /for the audience/],
   banIsNotChecked: ['agentIsRemoved', 1, /banned or evicted, but is active/],
+  agentExpiresWithoutDatabase: ['databaseFails', 1, /expired although|agent1 is not active/],
+  serverWithoutDatabaseGetsNoAgents: ['databaseFails', 1, /expired although/],
   withdrawnAgentKeepsStreams: ['agentIsRemoved', 1, /still serves the stream/],
   evictedAgentStaysOut: ['agentIsRemoved', 1, /but is active|gets no token|is not active/],
   leafIsServedBeforeItsRoot: ['x509AuthorityIsReplaced', 1, /its bundle does not verify/],

@@ -97,6 +97,8 @@ export const relapses: Readonly<Record<string, readonly Edit[]>> = {
   banIsNotChecked: [
     ['server/attestation/agents.ts', 'standsFor(svid.serialNumber, agent[field]) &&', ''],
   ],
+  agentExpiresWithoutDatabase: [['server/attestation/extensions.ts', 'limitMs === 0', 'true']],
+  serverWithoutDatabaseGetsNoAgents: [['common/http/health.ts', 'state.serving ?? ', '']],
   withdrawnAgentKeepsStreams: [['agent/serving.ts', 'listener(this.reason())', 'void listener']],
   evictedAgentStaysOut: [['agent/svid/denial.ts', "    'AGENT_NOT_ATTESTED',\n", '']],
   leafIsServedBeforeItsRoot: [

@@ -12,6 +12,7 @@ import { commandDisturbances } from './disturbances/commands.ts';
 import { connectionDisturbances } from './disturbances/connections.ts';
 import type { Disturbance, Incident } from './disturbances/disturbance.ts';
 import { machineDisturbances } from './disturbances/machines.ts';
+import { serverDisturbances } from './disturbances/servers.ts';
 import { hourMs, minuteMs, recoveryMs } from './time.ts';
 import { audiences } from './workload.ts';
 import { World } from './world.ts';
@@ -42,7 +43,12 @@ interface Outcome {
   readonly timeline: readonly string[];
 }
 
-const general = { ...machineDisturbances, ...connectionDisturbances, ...commandDisturbances };
+const general = {
+  ...machineDisturbances,
+  ...connectionDisturbances,
+  ...commandDisturbances,
+  ...serverDisturbances,
+};
 
 /** Every kind of disturbance by its name. */
 export const disturbances = { ...general, ...clusterDisturbances };
@@ -50,7 +56,9 @@ export const disturbances = { ...general, ...clusterDisturbances };
 /** In a world with a cluster, about half of the draws concern the cluster, and nothing lasts for days. */
 const withCluster = [general, ...Array.from({ length: 4 }, () => clusterDisturbances)]
   .flatMap((some) => Object.values(some))
-  .filter((kind) => kind !== disturbances['nodeSleeps']);
+  .filter(
+    (kind) => kind !== disturbances['nodeSleeps'] && kind !== disturbances['allAreSuspended'],
+  );
 
 /**
  * Runs one simulation in episodes: several incidents overlap, all of them end, and the world must
@@ -112,7 +120,8 @@ async function disturb(world: World, all: readonly Disturbance[]): Promise<reado
     const incident = (await attempt(world, () => world.pick(kinds)(world))) ?? {};
     incidents.push(incident);
     lasting.splice(world.random(lasting.length + 1), 0, incident);
-    await advanceAndCheck(world, world.random(world.pick(scalesMs)), incidents);
+    const pauseMs = Math.max(incident.lastsMs ?? 0, world.random(world.pick(scalesMs)));
+    await advanceAndCheck(world, pauseMs, incidents);
     void world.pick(world.workloads).fetchToken(world.pick(audiences));
     if (world.random(4) === 0) lasting.pop()?.end?.();
   }
@@ -128,9 +137,9 @@ async function advanceAndCheck(
   incidents: readonly Incident[],
 ): Promise<void> {
   const { timeline, scheduler } = world;
-  const isExcused = incidents.some(({ blocksRenewal }) => blocksRenewal);
   for (let leftMs = ms; leftMs > 0 && timeline.violation === undefined; leftMs -= hourMs) {
     await scheduler.advance(Math.min(leftMs, hourMs));
+    const isExcused = incidents.some(({ blocksRenewal }) => blocksRenewal);
     const loss = isExcused ? undefined : findLoss(world);
     if (loss !== undefined) timeline.violate(loss);
   }

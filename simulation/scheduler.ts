@@ -26,6 +26,8 @@ export class Scheduler {
   /** While true, no timer is late. */
   isExact = false;
   eventsRun = 0;
+  /** How long all machines have been suspended. The date moves meanwhile, but no timer does. */
+  suspendedMs = 0;
   #now = 0;
   #changedAtMs = 0;
   /** The next event is last. */
@@ -38,7 +40,7 @@ export class Scheduler {
 
   /** The true date. */
   get date(): number {
-    return startMs + this.#now;
+    return startMs + this.suspendedMs + this.#now;
   }
 
   /** The number of timers, without those of programs that have ended. */

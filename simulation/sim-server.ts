@@ -1,11 +1,12 @@
+import { HealthChecks } from '../common/http/health.ts';
 import type { ServedMethod } from '../common/rpc/contract.ts';
 import { parseSpiffeId } from '../common/spiffe/spiffe-id.ts';
 import { noMetrics } from '../common/telemetry/metrics.ts';
-import { startServer } from '../server/server.ts';
+import { startServer, type RunningServer } from '../server/server.ts';
 import { loadServerConfig, prepareServerPlugins } from '../testkit/load-config.ts';
 import type { Endpoint } from './calls.ts';
 import type { ClusterApi } from './cluster-api.ts';
-import type { Database } from './database.ts';
+import type { Database, DatabaseFault } from './database.ts';
 import { Disk } from './disk.ts';
 import { folder, putFile } from './files.ts';
 import type { ApiServer } from './kubernetes.ts';
@@ -13,6 +14,7 @@ import { Machine, type ProgramRun } from './machine.ts';
 import type { Network, Port } from './network.ts';
 import type { FederatedDomain } from './federated-domain.ts';
 import type { Scheduler } from './scheduler.ts';
+import { outageLimitMs } from './time.ts';
 import type { Upstream } from './upstream.ts';
 
 const configPath = putFile(
@@ -22,6 +24,7 @@ const configPath = putFile(
     data_dir = ${JSON.stringify(folder)}
     ca_ttl = "168h"
     agent_ttl = "24h"
+    datastore_outage_limit = "${outageLimitMs}ms"
     default_x509_svid_ttl = "12h"
     federation {
       federates_with "partner.test" {
@@ -53,25 +56,40 @@ interface Environment {
 /** A machine that runs the real server with simulated I/O. */
 export class SimServer extends Machine {
   readonly disk = new Disk({});
-  reachesDatabase = true;
+  databaseFault: DatabaseFault | undefined;
   /** The admin socket. */
   admin: Endpoint | undefined;
   port: Port | undefined;
   readonly #environment: Environment;
+  #running: { readonly server: RunningServer; readonly health: HealthChecks } | undefined;
 
   constructor(name: string, environment: Environment) {
     super(name, environment.scheduler);
     this.#environment = environment;
   }
 
+  /** Simulates SIGTERM, and resolves when the program has stopped. Call `kill` afterwards. */
+  async stop(): Promise<void> {
+    const running = this.#running;
+    this.disconnect();
+    await running?.server.stop();
+  }
+
   protected async boot({ clock, isAlive, log }: ProgramRun): Promise<void> {
     const { apiServer, cluster, database, network, federatedDomain, upstream } = this.#environment;
     const access = {
       isAlive,
-      isReachable: () => this.reachesDatabase,
+      findFault: () => this.databaseFault,
+      // Exact, because a late timeout would outlast the deadline of any call.
+      sleep: (ms: number) =>
+        new Promise<void>((resolve) => {
+          this.#environment.scheduler.after(ms, () => {
+            if (isAlive()) resolve();
+          });
+        }),
       onWrite: () => this.disk.onWrite(),
     };
-    await startServer(cluster ? config : { ...config, registration: [] }, {
+    const server = await startServer(cluster ? config : { ...config, registration: [] }, {
       ...(cluster && { kubeClient: cluster.api.clientOf(this.name, isAlive) }),
       plugins: {
         ...plugins,
@@ -98,6 +116,7 @@ export class SimServer extends Machine {
           interceptors,
           credentials,
           verifyClient,
+          isServing: () => this.#running?.health.serving === true,
           connections: new Set<never>(),
         };
         this.port = port;
@@ -109,9 +128,13 @@ export class SimServer extends Machine {
         return Promise.resolve({ host: this.name, port: 8081 });
       },
     });
+    if (!isAlive()) return;
+    this.#running = { server, health: new HealthChecks({ checks: server.checks, clock, log }) };
+    void this.#running.health.run();
   }
 
   protected disconnect(): void {
+    this.#running = undefined;
     if (this.port === undefined) return;
     this.#environment.network.ports.delete(this.port);
     for (const connection of [...this.port.connections]) connection.close();

@@ -83,18 +83,6 @@ export const connectionDisturbances: Record<string, Disturbance> = {
     );
   },
 
-  /** A server that alone has lost the database serves stale data. */
-  databaseIsAway(world) {
-    const servers = world.pick([world.servers, [world.pick(world.servers)]]);
-    return outage(
-      world,
-      `the database is away for ${servers.map(({ name }) => name).join(', ')}`,
-      (isOn) => {
-        for (const server of servers) server.reachesDatabase = !isOn;
-      },
-    );
-  },
-
   kubernetesIsAway(world) {
     const { kubelet, name } = world.pick(world.agents);
     const [api, node] = world.pick([

@@ -8,6 +8,8 @@ export type Disturbance = (world: World) => Incident | undefined | Promise<Incid
 export interface Incident {
   /** Whether it may keep an agent from renewing. No other incident excuses a lost identity. */
   readonly blocksRenewal?: boolean;
+  /** The least time until the next disturbance. */
+  readonly lastsMs?: number;
   /** Ends the incident. */
   readonly end?: () => void;
   /** A step that a careful operator takes only after the recovery checks have passed. */

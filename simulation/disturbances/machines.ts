@@ -39,6 +39,15 @@ export const machineDisturbances: Record<string, Disturbance> = {
     return { blocksRenewal: true };
   },
 
+  /** As on a laptop: the programs continue where they were. */
+  allAreSuspended(world) {
+    const hours = world.pick([1, 10, 60]);
+    world.timeline.record(`all machines are suspended for ${hours} h`);
+    world.scheduler.suspendedMs += hours * hourMs;
+    for (const machine of world.machines) machine.resume();
+    return { blocksRenewal: true };
+  },
+
   programsRestart(world) {
     for (const machine of world.pick<typeof world.machines>([world.servers, world.agents])) {
       world.timeline.record(`${machine.name} restarts`);
