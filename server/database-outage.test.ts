@@ -11,6 +11,7 @@ import { bundleService } from '../common/rpc/services/bundle.ts';
 import { entryService } from '../common/rpc/services/entry.ts';
 import { svidService } from '../common/rpc/services/svid.ts';
 import { createPrometheusMetrics } from '../common/telemetry/prometheus.ts';
+import { parseCertificate } from '../common/x509/certificate.ts';
 import { createCsr } from '../common/x509/csr.ts';
 import { generateKeyPair } from '../common/x509/keys.ts';
 import { untilTrue } from '../integration/harness/poll.ts';
@@ -170,6 +171,32 @@ await withPostgres('the server during a PostgreSQL outage', (database) => {
     cluster.api.objects.delete('namespaces/spire/pods/agent-1');
     const successor = await enroll(server, cluster.addAgent('agent-2', 'n1'));
     for (const one of [server, other]) await syncedIds(one.dial(successor));
+  });
+
+  test("the server records the expiry of an extension at the agent's first call after the outage", async (t) => {
+    const { server, agent, where } = await setUp(t, database);
+    const table = `${where.split('search_path=')[1]}.agents`;
+    await database.sql(`UPDATE ${table} SET expires_at_ms = expires_at_ms - 60000`);
+    // Any change makes the server read the record again.
+    await agent.unary(agentService.PostStatus, { agent_version: '1' }, deadline);
+    await createEntry(server.admin, 'waits-for-the-cache');
+    await database.halt('SIGINT');
+    const keyPair = await generateKeyPair('ec-p256');
+    const { svid } = await agent.unary(
+      agentService.RenewAgent,
+      { params: { csr: createCsr(keyPair) } },
+      deadline,
+    );
+    const chainDer = svid!.cert_chain.map((der) => Uint8Array.from(der));
+    const extended = server.dial({ chainDer, keyPair });
+    await database.resume();
+    await untilTrue('the expiry is recorded', async () => {
+      await serve(extended);
+      return (
+        Number(await database.sql(`SELECT expires_at_ms FROM ${table}`)) ===
+        parseCertificate(chainDer[0]!).notAfterMs
+      );
+    });
   });
 
   test('the server waits for its database at startup and logs that', async (t) => {

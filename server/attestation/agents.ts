@@ -22,6 +22,12 @@ interface AgentRecords {
     expiresAtMs: number,
     nowMs: number,
   ): Promise<boolean>;
+  setExpiry(
+    id: SpiffeId,
+    serialNumber: string,
+    expiresAtMs: number,
+    nowMs: number,
+  ): Promise<boolean>;
   setVersion(id: SpiffeId, version: string, nowMs: number): Promise<boolean>;
   delete(id: SpiffeId, nowMs: number): Promise<boolean>;
   ban(id: SpiffeId, nowMs: number): Promise<boolean>;
@@ -63,7 +69,10 @@ export class Agents {
     if (clock.now() > svid.notAfterMs) {
       throw refusal('AGENT_EXPIRED', svid.spiffeId, 'SVID is expired');
     }
-    if (this.#isCachedAs('serialNumber', svid)) return;
+    if (this.#isCachedAs('serialNumber', svid)) {
+      this.#recordExpiry(svid);
+      return;
+    }
     // During an outage the cache is enough to accept a renewed X509-SVID. A later call records
     // its use.
     if (contact.writeFailure !== undefined && this.#isCachedAs('newSerialNumber', svid)) return;
@@ -72,6 +81,17 @@ export class Agents {
     } catch (error) {
       if (!isStorageError(error) || !this.#isCachedAs('newSerialNumber', svid)) throw error;
     }
+  }
+
+  /** Records the expiry of an extension after the outage, so that its agent does not look expired. The call does not wait. */
+  #recordExpiry({ spiffeId, serialNumber, notAfterMs }: PeerIdentity): void {
+    const { clock, contact, index, store } = this.#options;
+    const agent = index.get(spiffeId);
+    if (agent === undefined || agent.serialNumber === serialNumber) return;
+    if (notAfterMs <= agent.expiresAtMs || contact.writeFailure !== undefined) return;
+    const write = store.setExpiry(spiffeId, agent.serialNumber, notAfterMs, clock.now());
+    // The contact reports a failure, and a later call tries again.
+    contact.watchWrite(write).catch(() => undefined);
   }
 
   #isCachedAs(field: 'serialNumber' | 'newSerialNumber', svid: PeerIdentity): boolean {

@@ -223,3 +223,16 @@ test("DatastoreContact reports an agent's failed write for two minutes although 
   await clock.advance(120_000);
   assert.deepEqual(await probe(), [undefined, undefined, 1]);
 });
+
+test("the first call after an outage records an extension's expiry, unless the record has changed", async (t) => {
+  const { agents, clock, contact, fillDisk, first, leases, store } = await setUp(t);
+  fillDisk();
+  await clock.advance(hourMs / 2);
+  const extension = await agents.renew(first, csrDer);
+  await clock.advance(120_000);
+  await contact.probe(leases);
+  await agents.authorize(extension);
+  await store.setExpiry(agentId, '2', extension.notAfterMs + 1, clock.now());
+  await store.setExpiry(agentId, first.serialNumber, first.notAfterMs, clock.now());
+  assert.equal((await store.find(agentId))?.expiresAtMs, extension.notAfterMs);
+});

@@ -213,6 +213,13 @@ export interface AgentStore {
    * unknown.
    */
   promote(id: SpiffeId, serialNumber: string, nowMs: number): Promise<boolean>;
+  /** Postpones the expiry of the active X509-SVID. Returns false unless that has this serial number and expires earlier. */
+  setExpiry(
+    id: SpiffeId,
+    serialNumber: string,
+    expiresAtMs: number,
+    nowMs: number,
+  ): Promise<boolean>;
   setVersion(id: SpiffeId, version: string, nowMs: number): Promise<boolean>;
   /** Deletes the agent, and the alias entry of its join token. */
   delete(id: SpiffeId, nowMs: number): Promise<boolean>;

@@ -147,6 +147,17 @@ export class PostgresAgents implements AgentStore {
     return this.#change(nowMs, id, sql, serialNumber);
   }
 
+  async setExpiry(
+    id: SpiffeId,
+    serialNumber: string,
+    expiresAtMs: number,
+    nowMs: number,
+  ): Promise<boolean> {
+    const sql = `UPDATE agents SET expires_at_ms = $3
+      WHERE spiffe_id = $1 AND serial_number = $2 AND expires_at_ms < $3`;
+    return this.#change(nowMs, id, sql, serialNumber, expiresAtMs);
+  }
+
   async setVersion(id: SpiffeId, version: string, nowMs: number): Promise<boolean> {
     const sql = 'UPDATE agents SET agent_version = $2 WHERE spiffe_id = $1';
     return this.#change(nowMs, id, sql, version);

@@ -163,6 +163,19 @@ export class SqliteAgents implements AgentStore {
     );
   }
 
+  async setExpiry(
+    id: SpiffeId,
+    serialNumber: string,
+    expiresAtMs: number,
+    nowMs: number,
+  ): Promise<boolean> {
+    const sql = `UPDATE agents SET expires_at_ms = ?
+      WHERE spiffe_id = ? AND serial_number = ? AND expires_at_ms < ?`;
+    return this.#change('normal', id, nowMs, () =>
+      this.#connection.run(sql, expiresAtMs, id, serialNumber, expiresAtMs),
+    );
+  }
+
   async setVersion(id: SpiffeId, version: string, nowMs: number): Promise<boolean> {
     return this.#change('normal', id, nowMs, () =>
       this.#connection.run('UPDATE agents SET agent_version = ? WHERE spiffe_id = ?', version, id),
