@@ -6,7 +6,7 @@ import { ConnectionCounts } from '../../agent/mesh/connection-counts.ts';
 import { silentLogger } from '../../common/log/logger.ts';
 import { defaultLimits } from '../../common/rpc/limits.ts';
 import { meshService as api } from '../../common/rpc/services/server-mesh.ts';
-import { policyKey } from '../../mesh/destinations/table.ts';
+import { isSharedKey, policyKey } from '../../mesh/destinations/table.ts';
 import { selectPolicies } from '../../mesh/policy/decision.ts';
 import { digestOfPolicies } from '../../mesh/policy/digest.ts';
 import { meshPoliciesPath } from '../../mesh/policy/resource.ts';
@@ -159,10 +159,13 @@ function stateOfShop({ mesh, cluster, metrics }: Awaited<ReturnType<typeof start
   const policies = table.get(policyKey('shop'))?.enforced?.policies ?? [];
   const events = cluster.posted as { involvedObject: { namespace: string }; message: string }[];
   return {
-    rows: all.filter(
-      ({ key, pod, destination }) =>
-        !key.endsWith('/evil') && (pod ?? destination)?.namespace !== 'evil',
-    ),
+    // Any namespace can cause a shared row. Those that shop uses are compared as part of its expanded policies.
+    rows: all
+      .filter(({ key }) => !isSharedKey(key))
+      .filter(
+        ({ key, pod, destination }) =>
+          !key.endsWith('/evil') && (pod ?? destination)?.namespace !== 'evil',
+      ),
     grants: apps.map((app) => grantsOf(selectPolicies(policies, { app }))),
     statuses: apps.map((app) => cluster.find(meshPoliciesPath(''), `shop/${app}`)?.status),
     connections: knownConnections(mesh, ({ from, to }) =>
