@@ -2,7 +2,6 @@
 import { X509Certificate } from 'node:crypto';
 import { z } from 'zod';
 import { parseJsonAs } from '../../common/text/json-as.ts';
-import { parseChainsVersion } from '../../mesh/policy/grant-chains.ts';
 import type { adminPages } from '../../mesh/sidecar/admin-pages.ts';
 import { poolSuffix } from '../../mesh/sidecar/pooled-http.ts';
 import { sidecar } from '../../mesh/sidecar/sidecar.ts';
@@ -25,18 +24,13 @@ export function parseLiveState(
   const findFilter = (name: string) => filters.find((one) => one.ecds_filter.name === name);
 
   const grants = listeners.find(({ name }) => name === sidecar.grants);
-  const {
-    active = [],
-    retired = [],
-    blocked = [],
-  } = parseChainsVersion(grants?.active_state?.version_info) ?? {};
   const httpPolicy = findFilter(sidecar.filters.httpPolicy);
   return {
     identity: findIdentity(secrets) ?? null,
     secret_names: secrets.map(({ name }) => name),
     is_agent_connected: agentStreams.test(pages.metrics),
     admits_everybody: !waitsForPolicy && findFilter(sidecar.filters.enforcement) === undefined,
-    grants: { active, retired, blocked },
+    grants: grantsIn(grants?.active_state?.listener),
     http_rules: httpPolicy && {
       enforced: countRules(httpPolicy, 'rules'),
       audited: countRules(httpPolicy, 'shadow_rules'),
@@ -55,8 +49,10 @@ export function parseLiveState(
 }
 
 const named = z.looseObject({ name: z.string() });
+const grantsSchema = named.extend({ filter_chains: z.array(named) });
 const listenerSchema = named.extend({
-  active_state: z.looseObject({ version_info: z.string() }).optional(),
+  // This drops `version_info`, which Envoy does not renew when it updates a listener's chains.
+  active_state: z.object({ listener: grantsSchema }).optional(),
   error_state: z.looseObject({ details: z.string() }).optional(),
 });
 const filtersSchema = z.object({
@@ -66,6 +62,20 @@ const agentStreams = new RegExp(
   `^envoy_cluster_upstream_rq_active{envoy_cluster_name="${sidecar.clusters.agent}"} [1-9]`,
   'm',
 );
+
+/** Reads what `grantsListener` built: a grant is active if the matcher leads to its chain. */
+function grantsIn(listener: z.output<typeof grantsSchema> | undefined) {
+  const choices = valuesAt(listener?.['filter_chain_matcher'], 'map')
+    .flatMap((map) => Object.entries(map ?? {}))
+    .map(([prefix, action]) => ({ prefix, chain: valuesAt(action, 'value')[0] }));
+  const chosen = new Set(choices.map(({ chain }) => chain));
+  const chains = listener?.filter_chains.flatMap((one) => ('filters' in one ? one.name : [])) ?? [];
+  return {
+    active: chains.filter((name) => chosen.has(name)),
+    retired: chains.filter((name) => !chosen.has(name)),
+    blocked: choices.flatMap(({ prefix, chain }) => (chain === 'blocked' ? prefix.trim() : [])),
+  };
+}
 
 function findIdentity(secrets: unknown) {
   const [chain] = valuesAt(valuesAt(secrets, 'certificate_chain'), 'inline_bytes');

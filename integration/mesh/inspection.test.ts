@@ -135,6 +135,21 @@ test('the log level debug logs connections, but no header or path of a request',
   }
 });
 
+test('the summary follows each change of the grants and the HTTP rules', async (t) => {
+  t.after(async () => {
+    enforce(...rules);
+    await untilShown(orders, ordersSidecar, /^Grants +plaintext from[^]*^HTTP rules +2 /m);
+  });
+  enforce({ callers: [idOf('web')], ports: [] });
+  await untilShown(
+    orders,
+    ordersSidecar,
+    /^Grants .*web on all ports\nRetired .*web on port 8080$[^]*^HTTP rules +1 /m,
+  );
+  enforce();
+  await untilShown(orders, ordersSidecar, /^Grants +nobody\nBlocked .*stolen\nHTTP rules +0 /m);
+});
+
 test('the summary shows a rejection beside the rules that still apply', async (t) => {
   t.after(() => enforce(...rules));
   // The server would refuse this network.
