@@ -3,6 +3,7 @@ import { parseDuration } from '../common/config/duration.ts';
 import { messageOf } from '../common/errors/spiffe-error.ts';
 import { readSavedFile } from '../common/files/saved-file.ts';
 import { Secret } from '../common/secret/secret.ts';
+import { tokenIn } from './attestor/join-token-source.ts';
 import type { TrustBundleFormat, TrustBundleSource } from './attestor/trust-bundle-source.ts';
 import { socketPathOf, unixPathOf } from '../common/text/unix-address.ts';
 import type { AgentBlock } from './config-schema.ts';
@@ -13,6 +14,7 @@ export interface Bootstrap {
   readonly trustBundle: TrustBundleSource;
   readonly rebootstrap: RebootstrapPolicy;
   readonly joinToken: Secret<string> | undefined;
+  readonly joinTokenFile?: string;
 }
 
 /** Records a configuration error unless the condition holds. */
@@ -24,6 +26,7 @@ export function resolveBootstrap(agent: AgentBlock, check: Check): Bootstrap {
     trustBundle: resolveTrustBundle(agent, check),
     rebootstrap: resolveRebootstrap(agent, check),
     joinToken: resolveJoinToken(agent, check),
+    ...(agent.join_token_file && { joinTokenFile: agent.join_token_file }),
   };
 }
 
@@ -111,13 +114,6 @@ function resolveRebootstrap(agent: AgentBlock, check: Check): RebootstrapPolicy 
     mode: isKnown ? mode : 'never',
     delayMs: duration(agent.rebootstrap_delay, 'rebootstrap_delay', check) ?? hourMs / 6,
   };
-}
-
-/** Extracts the token from a bare token, or from the text or JSON output of the server's commands. */
-function tokenIn(text: string): string {
-  const [, plain, json] =
-    /^\s*(?:Token:[ \t]*(\S+)|\{.*?"(?:value|token)":\s*"([^"]+)")/s.exec(text) ?? [];
-  return plain ?? json ?? text.trim();
 }
 
 function resolveJoinToken(agent: AgentBlock, check: Check): Secret<string> | undefined {

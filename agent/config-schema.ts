@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { durationSchema, rawBlock, refused } from '../common/config/schema.ts';
+import { tlsConfigSchema } from '../common/config/tls-config.ts';
 import { healthChecksSchema } from '../common/http/health.ts';
 import { defaultLimits } from '../common/rpc/limits.ts';
 import { telemetrySchema } from '../common/telemetry/telemetry-schema.ts';
@@ -89,6 +90,8 @@ const agentBlockSchema = () =>
     log_level: text,
     log_format: text,
     log_file: text,
+    log_file_rotation: rawBlock().optional(),
+    tls_config: tlsConfigSchema().optional(),
     log_source_location: flag,
     log_selectors: texts,
     workload_x509_svid_key_type: z.string().default('ec-p256'),

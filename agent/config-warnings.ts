@@ -1,3 +1,4 @@
+import { noRotationWarning } from '../common/log/log-config.ts';
 import type { AgentBlock, TelemetryConfig } from './config-schema.ts';
 
 /**
@@ -28,5 +29,6 @@ export function ignoredKeys(agent: AgentBlock, telemetry: TelemetryConfig): stri
     agent.rebootstrap_mode === 'always' && (agent.join_token || agent.join_token_file)
       ? ['rebootstrap_mode "always" has no effect with a join token, which attests only once']
       : [];
-  return [...profiling, ...source, ...transport, ...rebootstrap, ...inMem];
+  const rotation = agent.log_file_rotation === undefined ? [] : [noRotationWarning];
+  return [...profiling, ...rotation, ...source, ...transport, ...rebootstrap, ...inMem];
 }

@@ -441,3 +441,13 @@ test('loadAgentConfig warns when rebootstrap_mode is always and a join token is 
   assert.deepEqual(load(text('always')).warnings, []);
   assert.equal(load(text('auto'), { join_token: 't' }).rebootstrap.mode, 'auto');
 });
+
+test('loadAgentConfig rejects an insecure or unknown name in tls_config', () => {
+  const text = minimal(
+    'insecure_bootstrap = true tls_config { min_tls_version = "VersionTLS10" cipher_suites = ["TLS_RSA_WITH_RC4_128_SHA"] curve_preferences = ["P-1"] }',
+  );
+  assert.match(
+    faultsOf(() => load(text)).join(),
+    /min_tls_version: .* must be one of .*cipher_suites: .*curve_preferences: /,
+  );
+});

@@ -5,6 +5,7 @@ import { decodeAround } from '../common/config/decode.ts';
 import { raiseToMinimum } from '../common/config/duration.ts';
 import { loadConfigFile } from '../common/config/load-config.ts';
 import { decodePlugins, type PluginBlock } from '../common/config/plugins.ts';
+import { resolveTlsConfig, type TlsConfig } from '../common/config/tls-config.ts';
 import { messageOf } from '../common/errors/spiffe-error.ts';
 import { resolveLog, type LogConfig } from '../common/log/log-config.ts';
 import { parseSpiffeId, trustDomainOf, type SpiffeId } from '../common/spiffe/spiffe-id.ts';
@@ -52,6 +53,7 @@ export interface AgentConfig extends Bootstrap {
   readonly useSyncAuthorizedEntries: boolean;
   /** Allows only TLS 1.3 with a post-quantum key exchange. */
   readonly requirePqKem: boolean;
+  readonly tls?: TlsConfig;
   readonly socketLimits: AgentBlock['experimental']['socket_limits'];
   /** Calls per second for each caller, by method. Absent or 0 means no limit. */
   readonly rateLimits: AgentBlock['experimental']['ratelimit'];
@@ -165,6 +167,7 @@ function resolveConfig(
     isSyncIntervalSet: Boolean(experimental.sync_interval),
     useSyncAuthorizedEntries: experimental.use_sync_authorized_entries,
     requirePqKem: experimental.require_pq_kem,
+    ...resolveTlsConfig(agent.tls_config, (key, message) => check(false, key, message)),
     socketLimits: experimental.socket_limits,
     rateLimits: experimental.ratelimit,
     telemetry: file.telemetry,

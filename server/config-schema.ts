@@ -6,6 +6,7 @@ import {
   rawBlock,
   refused,
 } from '../common/config/schema.ts';
+import { tlsConfigSchema } from '../common/config/tls-config.ts';
 import { healthChecksSchema } from '../common/http/health.ts';
 import { defaultLimits } from '../common/rpc/limits.ts';
 import { telemetrySchema } from '../common/telemetry/telemetry-schema.ts';
@@ -96,6 +97,8 @@ export const serverBlockSchema = z.strictObject({
   log_level: z.string().optional(),
   log_format: z.string().optional(),
   log_file: z.string().optional(),
+  log_file_rotation: rawBlock().optional(),
+  tls_config: tlsConfigSchema().optional(),
   log_source_location: z.boolean().optional(),
   audit_log_enabled: z.boolean().default(false),
   ratelimit: ratelimitSchema.prefault({}),

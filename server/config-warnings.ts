@@ -1,5 +1,6 @@
 import type { ConfigReport } from '../common/config/config-error.ts';
 import { formatDuration, raiseToMinimum } from '../common/config/duration.ts';
+import { noRotationWarning } from '../common/log/log-config.ts';
 import { maxSvidTtlMs } from './ca/schedule.ts';
 import type { ServerBlock, TelemetryConfig } from './config-schema.ts';
 
@@ -57,6 +58,7 @@ export function ignoredKeys(
   }
   const always = 'the server always follows its change log';
   const rows: readonly (readonly [unknown, string])[] = [
+    [server.log_file_rotation, noRotationWarning],
     [server.log_source_location, 'log_source_location has no effect: messages are constant'],
     [
       server.max_attested_node_info_staleness,

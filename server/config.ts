@@ -5,6 +5,7 @@ import { bareHost } from '../common/text/host-port.ts';
 import { socketPathOf } from '../common/text/unix-address.ts';
 import { loadConfigFile } from '../common/config/load-config.ts';
 import { decodePlugins, type PluginBlock } from '../common/config/plugins.ts';
+import { resolveTlsConfig, type TlsConfig } from '../common/config/tls-config.ts';
 import { messageOf } from '../common/errors/spiffe-error.ts';
 import { resolveLog, type LogConfig } from '../common/log/log-config.ts';
 import { parseSpiffeId, type SpiffeId } from '../common/spiffe/spiffe-id.ts';
@@ -60,6 +61,7 @@ export interface ServerConfig {
   readonly portLimits: ServerBlock['experimental']['port_limits'];
   /** Allows only TLS 1.3 with a post-quantum key exchange. */
   readonly requirePqKem: boolean;
+  readonly tls?: TlsConfig;
   readonly changesKeptMs: number;
   readonly agentSpiffeIdAsSelector: boolean;
   readonly federation: FederationConfig;
@@ -156,6 +158,7 @@ function resolveConfig(
   const warnings: string[] = [];
   const server = withMinimumDurations(merge(file.server, flags), warnings);
   const attempt = attempts(report);
+  const fail = (key: string, message: string) => report.add({ path: `server.${key}`, message });
   const { experimental } = server;
   const trustDomain = attempt('trust_domain', () =>
     parseTrustDomain(required(server.trust_domain)),
@@ -184,9 +187,7 @@ function resolveConfig(
     ca: resolveCa(server, attempt),
     ...(server.jwt_issuer && { jwtIssuer: server.jwt_issuer }),
     jwtSvidsEnabled: !server.disable_jwt_svids,
-    log: resolveLog(server, (key, message) => {
-      report.add({ path: `server.${key}`, message });
-    }),
+    log: resolveLog(server, fail),
     registration: resolveRegistration(server.registration, trustDomain, attempt),
     replacePublishedRoot: server.replace_published_root,
     auditLog: server.audit_log_enabled,
@@ -201,6 +202,7 @@ function resolveConfig(
     changePollMs: experimental.cache_reload_interval,
     portLimits: experimental.port_limits,
     requirePqKem: experimental.require_pq_kem,
+    ...resolveTlsConfig(server.tls_config, fail),
     changesKeptMs: experimental.prune_events_older_than,
     agentSpiffeIdAsSelector: experimental.agent_spiffe_id_as_selector,
     federation,

@@ -15,6 +15,7 @@ import { absentPlugins } from './absent-plugins.ts';
 export interface AgentPluginHost extends RuntimeHost {
   readonly trustDomain: TrustDomain;
   readonly joinToken: Secret<string> | undefined;
+  readonly joinTokenFile?: string | undefined;
   readonly procPath: string;
   readonly names: {
     findUser(uid: number): Promise<string | undefined>;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ErrorCode } from '../../common/errors/codes.ts';
-import { SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import {
   isBanned,
   isDenial,
@@ -9,6 +9,7 @@ import {
   isUnknownAuthority,
   isWithdrawn,
   mustReattest,
+  withRemedy,
 } from './denial.ts';
 
 const predicates = { isDenial, mustReattest, isWithdrawn, isBanned, isRefusal, isUnknownAuthority };
@@ -43,3 +44,11 @@ for (const [code, expected] of Object.entries(rows)) {
     }
   });
 }
+
+test('withRemedy asks for a bundle when the CA is unknown, and for a token if one is needed', () => {
+  const error = new SpiffeError('UNKNOWN_AUTHORITY', 'unknown authority');
+  assert.match(messageOf(withRemedy(error, true)), /trust_bundle_path.*join_token_file/);
+  assert.doesNotMatch(messageOf(withRemedy(error, false)), /token/);
+  const outage = new SpiffeError('UNAVAILABLE', 'connection refused');
+  assert.equal(withRemedy(outage, true), outage);
+});

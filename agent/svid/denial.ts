@@ -50,10 +50,22 @@ export function whyWithdrawn(denial: unknown, error: unknown): unknown {
   return new SpiffeError(denial.code, text, { cause: error });
 }
 
-/** Adds the operator's remedy to the refusal of an agent that cannot recover by itself. */
-export function withRemedy(error: unknown): unknown {
-  if (!(error instanceof SpiffeError) || !isRefusal(error)) return error;
-  const remedy =
-    'the X509-SVID of this agent has expired and its attestation credential is single-use: start it with a new join token (`token generate` at the server)';
-  return new SpiffeError(error.code, `${messageOf(error)}; ${remedy}`, { cause: error });
+/**
+ * Adds the operator's remedy to an error that retries will not end. `needsToken` is true if the SVID
+ * has expired and its credential was single-use.
+ */
+export function withRemedy(error: unknown, needsToken: boolean): unknown {
+  if (!(error instanceof SpiffeError)) return error;
+  const isUnknown = isUnknownAuthority(error);
+  const remedies = [
+    ...(isUnknown ? [bundleRemedy] : []),
+    ...(needsToken && (isUnknown || isRefusal(error)) ? [tokenRemedy] : []),
+  ];
+  if (remedies.length === 0) return error;
+  return new SpiffeError(error.code, [messageOf(error), ...remedies].join('; '), { cause: error });
 }
+
+const bundleRemedy =
+  'if the server has a new CA, write its `bundle show` to trust_bundle_path, and if this error stays, restart the agent without agent-data.json';
+const tokenRemedy =
+  'the X509-SVID of this agent has expired and its attestation credential is single-use: start it with a new join token (`token generate` at the server), or write one to its join_token_file';

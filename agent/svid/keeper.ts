@@ -205,12 +205,12 @@ export class AgentSvidKeeper {
     return retryMs;
   }
 
-  /** Adds instructions for the operator if the agent cannot re-attest by itself. */
+  /** Adds instructions for the operator if the agent cannot replace its expired SVID. */
   #withRemedy(error: unknown): unknown {
     const now = this.#options.clock.now();
     const hasExpired = this.#svid !== undefined && isExpired(this.#svid, now);
     const canReattest = this.#svid?.reattestable ?? this.#options.storage.data.reattestable;
-    return hasExpired && !canReattest ? withRemedy(error) : error;
+    return hasExpired ? withRemedy(error, !canReattest) : error;
   }
 
   /** Restores the identity from an earlier run if it is still usable. */

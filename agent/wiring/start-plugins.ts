@@ -31,6 +31,7 @@ export async function startPlugins(context: AgentContext): Promise<AgentPlugins 
     signal: lifecycle.signal,
     trustDomain: config.trustDomain,
     joinToken: config.joinToken,
+    joinTokenFile: config.joinTokenFile,
     names: createAccountNames({ clock }),
     log: log.child({ subsystem_name: 'catalog' }),
   });

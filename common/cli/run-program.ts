@@ -11,6 +11,8 @@ import { loadTrim, trimOnFree } from '../native/malloc-trim.ts';
 import type { Metrics } from '../telemetry/metrics.ts';
 import type { TelemetryConfig } from '../telemetry/telemetry-schema.ts';
 import { exitCodes, type CliIo } from './command.ts';
+import type { TlsConfig } from '../config/tls-config.ts';
+import { setListenerPolicy } from '../x509/listener-policy.ts';
 import {
   startHealthChecks,
   startProfiling,
@@ -24,6 +26,7 @@ interface ProgramConfig {
   readonly trustDomain: string;
   readonly log: LogConfig;
   readonly requirePqKem?: boolean;
+  readonly tls?: TlsConfig;
   readonly telemetry: TelemetryConfig;
   readonly healthChecks: HealthChecksConfig;
   /** The port for profiles; undefined when profiling is off. */
@@ -84,6 +87,7 @@ export async function runProgram(program: Program, io: CliIo): Promise<number> {
   const logSink = createLog({ ...config.log, stdout: program.stdout });
   const { logger: log } = logSink;
   for (const reason of config.warnings) log.warn(program.warning, { reason });
+  setListenerPolicy(config.tls);
   const lifecycle = new Lifecycle(log);
   let reconfigure = () => {
     log.warn('SIGUSR1 ignored: still starting');

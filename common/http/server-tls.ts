@@ -6,7 +6,7 @@ import {
   type TLSSocket,
 } from 'node:tls';
 import type { Logger } from '../log/logger.ts';
-import { keyExchangeOptions } from '../x509/key-exchange.ts';
+import { listenerOptions } from '../x509/listener-policy.ts';
 
 export interface HttpTls {
   readonly certPem: string;
@@ -110,7 +110,7 @@ function tlsOptions({ certPem, keyPem, clientCaPem }: HttpTls, options: HttpTlsO
   return {
     cert: certPem,
     key: keyPem,
-    ...keyExchangeOptions(options.requirePqKem),
+    ...listenerOptions(options.requirePqKem),
     ...(clientCaPem === undefined ? {} : client),
     // A resumed session has no chain to verify.
     ...(options.verifyClient && {

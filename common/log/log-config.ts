@@ -35,3 +35,6 @@ export function resolveLog(
   if (!isKnown) fail('log_format', 'must be "text" or "json"');
   return { level, format: isKnown ? format : 'text', ...(file ? { file } : {}) };
 }
+
+export const noRotationWarning =
+  'log_file_rotation has no effect: rotate log_file with a tool such as logrotate, and send SIGUSR2';

@@ -46,7 +46,7 @@ export function targetDatabaseOf(
       "Sigil's SQLite database is in memory, so the copy would be lost: name a file in connection_string";
     throw new SpiffeError('FAILED_PRECONDITION', rule);
   }
-  const file = { path, oneServer: true, lockAdvice: 'it has taken over already' };
+  const file = { path: text, oneServer: true, lockAdvice: 'it has taken over already' };
   return {
     check: () => checkTargetFile(path, path === spireAddress),
     open(codeVersion) {

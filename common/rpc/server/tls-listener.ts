@@ -7,7 +7,7 @@ import { ConnectionRefused, type Connection, type Connections, type Serve } from
 import type { PeerIdentity, RemotePeer } from '../contract.ts';
 import { presentedChain } from '../presented-chain.ts';
 import { hostAndPort } from '../../text/host-port.ts';
-import { keyExchangeOptions } from '../../x509/key-exchange.ts';
+import { listenerOptions } from '../../x509/listener-policy.ts';
 import { bindSocketFile, type SocketFile } from './unix-listener.ts';
 
 /**
@@ -203,8 +203,8 @@ function secureContexts(
     const context = createSecureContext({
       cert: of.chainPem,
       key: of.keyPem,
-      ...keyExchangeOptions(requirePqKem),
       ciphers: cipherList(),
+      ...listenerOptions(requirePqKem),
       honorCipherOrder: true,
       secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
     });

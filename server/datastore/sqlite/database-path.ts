@@ -1,13 +1,42 @@
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { unescape } from 'node:querystring';
+
+/** The meaning of a SQLite connection string. */
+export interface DatabaseLocation {
+  /** Absolute. Undefined for an in-memory database. */
+  readonly path: string | undefined;
+  /** The options that SQLite itself defines. */
+  readonly options: URLSearchParams;
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Reads a path or a `file:` URI, either with options. Releases up to 0.4 took all of a path as the
+ * file's name, so a database of that name comes first.
+ */
+export function locateDatabase(text: string): DatabaseLocation {
+  const [, scheme, name = '', query] =
+    /^(file:(?:\/\/(?:localhost)?(?=\/))?)?([^?#]*)(?:\?([^#]*))?/i.exec(text) ?? [];
+  const decoded = unescape(name);
+  if (!text.startsWith('file:') && text !== decoded && isStored(text)) {
+    const warning = `a database has the literal name ${JSON.stringify(text)} and stays in use; SPIRE would open ${JSON.stringify(decoded)}`;
+    return { path: resolve(text), options: new URLSearchParams(), warnings: [warning] };
+  }
+  const given = [...new URLSearchParams(query)];
+  const options = new URLSearchParams(given.filter(([key]) => sqliteOptions.includes(key)));
+  const warnings = given
+    .filter(([key]) => !options.has(key))
+    .map(([key]) => `the option ${JSON.stringify(key)} has no effect`);
+  // SPIRE reads a plain path as a URI too. For a new file, "%" and "#" are ordinary characters.
+  const file = scheme !== undefined || isStored(decoded) ? decoded : text.replace(/\?.*/s, '');
+  const isInMemory = file === '' || file === ':memory:' || options.get('mode') === 'memory';
+  return { path: isInMemory ? undefined : resolve(file), options, warnings };
+}
 
 /** Returns the file of a SQLite connection string, or undefined for an in-memory database. */
 export function databasePathOf(connectionString: string): string | undefined {
-  if (/^(file:)?:memory:(\?|$)|mode=memory/.test(connectionString)) return undefined;
-  if (!connectionString.startsWith('file:')) return resolve(connectionString);
-  const [name = ''] = connectionString.split('?');
-  return name.startsWith('file:/') ? fileURLToPath(new URL(name)) : resolve(name.slice(5));
+  return locateDatabase(connectionString).path;
 }
 
 /**
@@ -30,3 +59,12 @@ export function followTakeover(connectionString: string): string {
   const beside = besideSpirePathOf(named);
   return existsSync(beside) || existsSync(restoringPathOf(beside)) ? beside : connectionString;
 }
+
+function isStored(path: string): boolean {
+  return [path, besideSpirePathOf(path)]
+    .flatMap((one) => [one, restoringPathOf(one)])
+    .some((one) => existsSync(one) && statSync(one).isFile());
+}
+
+/** See https://sqlite.org/uri.html. Any other option is meant for SPIRE's Go driver. */
+const sqliteOptions = ['cache', 'immutable', 'mode', 'modeof', 'nolock', 'psow', 'vfs'];

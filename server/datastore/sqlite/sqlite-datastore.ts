@@ -3,6 +3,7 @@
 // database whose restore was interrupted is refused.
 import { chmodSync, existsSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
 import { makeFolder } from '../../../common/files/make-folder.ts';
 import type { Datastore } from '../datastore.ts';
@@ -12,7 +13,12 @@ import { SqliteBundles } from './bundles.ts';
 import { SqliteChanges } from './changes.ts';
 import { Connection } from './connection.ts';
 import { SqliteEnrollment } from './enrollment.ts';
-import { databasePathOf, followTakeover, restoringPathOf } from './database-path.ts';
+import {
+  followTakeover,
+  locateDatabase,
+  restoringPathOf,
+  type DatabaseLocation,
+} from './database-path.ts';
 import { SqliteEntries } from './entries.ts';
 import { SqliteFederation } from './federation.ts';
 import { SqliteFleet } from './fleet.ts';
@@ -72,7 +78,7 @@ function openLocked(
   const agents = new SqliteAgents(connection, changes, entries, enrollment, tokens);
   const federation = new SqliteFederation(connection, changes, bundles);
   const stores = { entries, changes, agents, bundles, federation };
-  const content = { ...stores, connection, path: options.path };
+  const content = { ...stores, connection, path: locateDatabase(options.path).path ?? ':memory:' };
   return {
     ...stores,
     takeover: { isBesideSpire, replace: (...args) => replaceContent(content, ...args) },
@@ -94,15 +100,14 @@ function openLocked(
 }
 
 function lockFor({ path, oneServer = false, lockAdvice }: SqliteOptions): { release(): void } {
-  const databasePath = databasePathOf(path);
+  const databasePath = locateDatabase(path).path;
   if (!oneServer || databasePath === undefined) return { release: () => undefined };
-  if (!path.startsWith('file:')) prepareFolder(path);
+  prepareFolder(databasePath);
   return lockForServer(databasePath, lockAdvice);
 }
 
 function openMigrated(options: SqliteOptions): Connection {
-  prepareFile(options.path);
-  const connection = new Connection(options.path);
+  const connection = connect(locateDatabase(options.path));
   try {
     migrate(connection, {
       disabled: options.disableMigration,
@@ -117,13 +122,22 @@ function openMigrated(options: SqliteOptions): Connection {
   return connection;
 }
 
+function connect({ path, options }: DatabaseLocation): Connection {
+  if (path === undefined) return new Connection(':memory:');
+  refuseUnfinishedRestore(path);
+  // The other modes forbid creating the file.
+  if ((options.get('mode') ?? 'rwc') === 'rwc') prepareFile(path);
+  return new Connection(
+    options.size === 0 ? path : `${pathToFileURL(path).href}?${options.toString()}`,
+  );
+}
+
 /**
  * Throws after an interrupted restore, when the database and keys may be a mix of old and restored
  * files.
  */
-function refuseUnfinishedRestore(path: string): void {
-  const databasePath = databasePathOf(path);
-  if (databasePath === undefined || !existsSync(restoringPathOf(databasePath))) return;
+function refuseUnfinishedRestore(databasePath: string): void {
+  if (!existsSync(restoringPathOf(databasePath))) return;
   throw new SpiffeError(
     'STORAGE_FAILED',
     `a restore of ${JSON.stringify(databasePath)} was not finished: run "sigil-server restore -force" again`,
@@ -132,8 +146,6 @@ function refuseUnfinishedRestore(path: string): void {
 
 /** Creates the file with mode 0600, because SQLite's default mode lets others read it. */
 function prepareFile(path: string): void {
-  refuseUnfinishedRestore(path);
-  if (path === ':memory:' || path.startsWith('file:')) return;
   prepareFolder(path);
   if (existsSync(path)) return;
   guarded(path, () => {

@@ -5,11 +5,7 @@ import { z } from 'zod';
 import { definePlugin } from '../../../../common/catalog/plugin.ts';
 import { SpiffeError } from '../../../../common/errors/spiffe-error.ts';
 import { Secret } from '../../../../common/secret/secret.ts';
-
-/** What join_token needs from the agent: the token from its configuration or command line. */
-interface JoinTokenHost {
-  readonly joinToken: Secret<string> | undefined;
-}
+import { currentJoinToken, type JoinTokenSource } from '../../../attestor/join-token-source.ts';
 
 const noToken =
   'join token was not provided (join_token, join_token_file), and data_dir holds no X509-SVID to resume with';
@@ -19,10 +15,10 @@ export const joinToken = definePlugin({
   type: 'NodeAttestor',
   name: 'join_token',
   config: z.looseObject({}),
-  create: (_config, host: JoinTokenHost) => ({
+  create: (_config, host: JoinTokenSource) => ({
     type: 'join_token',
     async begin() {
-      const token = host.joinToken?.reveal() ?? '';
+      const token = currentJoinToken(host)?.reveal() ?? '';
       if (token === '') {
         throw new SpiffeError('FAILED_PRECONDITION', noToken);
       }

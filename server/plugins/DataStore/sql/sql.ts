@@ -11,12 +11,13 @@ import { databaseTypeSchema } from '../../../datastore/database-type.ts';
 import type { Datastore } from '../../../datastore/datastore.ts';
 import { parseConnectionString } from '../../../datastore/postgres/connection-string.ts';
 import type { Connection } from '../../../datastore/sqlite/connection.ts';
+import { locateDatabase } from '../../../datastore/sqlite/database-path.ts';
 import { openSqliteDatastore } from '../../../datastore/sqlite/sqlite-datastore.ts';
 
 interface SqlHost {
   readonly clock: Clock;
   readonly version: string;
-  /** Receives PostgreSQL connection events. */
+  /** Receives warnings and PostgreSQL connection events. */
   readonly log?: Logger;
   readonly onSqliteOpen?: (connection: Connection) => void;
 }
@@ -70,15 +71,22 @@ export const sql = definePlugin({
   create: (settings, host: SqlHost) =>
     settings.database_type === 'postgres'
       ? openPostgres(settings, host)
-      : openSqliteDatastore({
-          path: settings.connection_string,
-          disableMigration: settings.disable_migration,
-          codeVersion: host.version,
-          nowMs: host.clock.now(),
-          oneServer: true,
-          onOpen: host.onSqliteOpen,
-        }),
+      : openSqlite(settings, host),
 });
+
+function openSqlite(settings: z.output<typeof config>, host: SqlHost): Datastore {
+  for (const reason of locateDatabase(settings.connection_string).warnings) {
+    host.log?.warn('Check the connection_string of the datastore', { reason });
+  }
+  return openSqliteDatastore({
+    path: settings.connection_string,
+    disableMigration: settings.disable_migration,
+    codeVersion: host.version,
+    nowMs: host.clock.now(),
+    oneServer: true,
+    onOpen: host.onSqliteOpen,
+  });
+}
 
 /** Opens PostgreSQL, loading the driver on demand. */
 async function openPostgres(settings: z.output<typeof config>, host: SqlHost): Promise<Datastore> {
