@@ -90,7 +90,7 @@ test("every generated bootstrap passes a real Envoy's validation and the linter"
   for (const [name, options] of accepted) {
     await t.test(name, async () => {
       const text = renderBootstrap(options);
-      assert.deepEqual(lintEnvoyConfig(text), []);
+      assert.deepEqual(lintEnvoyConfig(text).findings, []);
       const path = join(folder, 'bootstrap.yaml');
       writeFileSync(path, text);
       await validate(envoy, path);

@@ -1,5 +1,6 @@
 import { findNearMiss } from '../common/config/near-miss.ts';
 import { SpiffeError } from '../common/errors/spiffe-error.ts';
+import { canonicalName } from './config-spelling.ts';
 import type { ConfigNode } from './config-tree.ts';
 
 /**
@@ -36,17 +37,12 @@ function checkBootstrap(root: ConfigNode): void {
 }
 
 function checkKeys(root: ConfigNode, known: readonly string[], what: string): void {
-  const names = new Set(known.flatMap((name) => [name, camelCase(name)]));
   for (const [name, value] of root.entries()) {
-    if (names.has(name)) continue;
+    if (known.includes(canonicalName(name))) continue;
     const suggestion = findNearMiss(name, known);
     const hint = suggestion === undefined ? '' : `, did you mean ${JSON.stringify(suggestion)}?`;
     throw configError(value, `unknown key ${JSON.stringify(name.slice(0, 64))} in ${what}${hint}`);
   }
-}
-
-function camelCase(name: string): string {
-  return name.replace(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase());
 }
 
 function configError(node: ConfigNode, message: string): SpiffeError {

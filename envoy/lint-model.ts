@@ -1,20 +1,24 @@
+import { bootstrapOf, findSecret, resourcesOf, type ConfigReader } from './config-resources.ts';
 import { mapsBelow, type ConfigNode } from './config-tree.ts';
 
 /** A TLS context that gets a secret through a gRPC SDS subscription. */
 export interface TlsContext {
   readonly direction: 'downstream' | 'upstream';
+  /** The listener or cluster. */
+  readonly owner: ConfigNode;
   readonly node: ConfigNode;
   readonly common: ConfigNode;
   /** The SdsSecretConfigs ("slots") for certificates and for bundles. */
   readonly certificates: readonly ConfigNode[];
   readonly bundles: readonly ConfigNode[];
-  /** The validation context written inline in the configuration. */
-  readonly staticValidation: ConfigNode | undefined;
+  /** The validation contexts that Envoy merges: the inline one, then that of a static secret or a file. */
+  readonly validations: readonly ConfigNode[];
 }
 
 /** The input of the lint rules, from a bootstrap or from `/config_dump`. */
 export interface EnvoyConfig {
-  readonly root: ConfigNode;
+  /** The input, and the resources from other files. */
+  readonly documents: readonly ConfigNode[];
   readonly bootstrap: ConfigNode | undefined;
   readonly clusters: ReadonlyMap<string, ConfigNode>;
   readonly contexts: readonly TlsContext[];
@@ -29,14 +33,20 @@ export interface SdsSource {
 }
 
 /** Collects the SDS-related parts of a configuration. */
-export function readEnvoyConfig(root: ConfigNode): EnvoyConfig {
-  const parts = partsOf(root);
-  const contexts = parts.owners.flatMap((owner) => contextsBelow(owner));
+export function readEnvoyConfig(root: ConfigNode, reader: ConfigReader): EnvoyConfig {
+  const clusters = resourcesOf(root, 'cluster', reader);
+  const listeners = resourcesOf(root, 'listener', reader);
+  const contexts = [
+    ...clusters.flatMap((owner) => contextsBelow(root, { owner, direction: 'upstream' }, reader)),
+    ...listeners.flatMap((owner) =>
+      contextsBelow(root, { owner, direction: 'downstream' }, reader),
+    ),
+  ];
   const slots = contexts.flatMap((one) => [...one.certificates, ...one.bundles]);
   return {
-    root,
-    bootstrap: parts.bootstrap,
-    clusters: parts.clusters,
+    documents: [root, ...[...clusters, ...listeners].filter((one) => one.place.file !== undefined)],
+    bootstrap: bootstrapOf(root),
+    clusters: new Map(clusters.map((one) => [one.get('name')?.text() ?? '', one])),
     contexts,
     sources: slots.flatMap((slot) => sourceOf(slot) ?? []),
   };
@@ -49,14 +59,19 @@ export function sourceOf(slot: ConfigNode): SdsSource | undefined {
   return config === undefined || api === undefined ? undefined : { config, api };
 }
 
-/** Returns a context's SAN matchers, each with its kind and value. */
+/** Returns the values of a field in a context's validation contexts. */
+export function validationSettings(context: TlsContext, field: string): ConfigNode[] {
+  return context.validations.flatMap((one) => one.get(field)?.items() ?? []);
+}
+
+/** Returns a context's SAN matchers. Envoy ignores the untyped ones if there are typed ones. */
 export function sanMatchers(context: TlsContext): readonly SanMatcher[] {
-  const typed = context.staticValidation?.get('match_typed_subject_alt_names')?.items() ?? [];
-  const untyped = context.staticValidation?.get('match_subject_alt_names')?.items() ?? [];
-  return [
-    ...typed.map((node) => matcherOf(node, node.get('matcher'), node.get('san_type')?.text())),
-    ...untyped.map((node) => matcherOf(node, node, 'URI')),
-  ];
+  const typed = validationSettings(context, 'match_typed_subject_alt_names');
+  return typed.length > 0
+    ? typed.map((node) => matcherOf(node, node.get('matcher'), node.get('san_type')?.text()))
+    : validationSettings(context, 'match_subject_alt_names').map((node) =>
+        matcherOf(node, node, 'URI'),
+      );
 }
 
 export interface SanMatcher {
@@ -64,6 +79,7 @@ export interface SanMatcher {
   readonly sanType: string;
   readonly kind: string;
   readonly value: string;
+  readonly ignoresCase: boolean;
 }
 
 const matcherKinds = ['exact', 'prefix', 'suffix', 'contains', 'safe_regex'];
@@ -76,92 +92,48 @@ function matcherOf(
   const kind = matcherKinds.find((name) => matcher?.get(name) !== undefined) ?? 'none';
   const found = matcher?.get(kind);
   const value = found?.text() ?? found?.get('regex')?.text() ?? '';
-  return { node, sanType: sanType ?? 'SAN_TYPE_UNSPECIFIED', kind, value };
-}
-
-interface Parts {
-  readonly bootstrap: ConfigNode | undefined;
-  readonly clusters: Map<string, ConfigNode>;
-  /** The listeners and clusters, which can hold TLS contexts. */
-  readonly owners: ConfigNode[];
-}
-
-function partsOf(root: ConfigNode): Parts {
-  const dumps = root.get('configs')?.items();
-  const bootstrap = dumps === undefined ? root : dumps.find(isDump('Bootstrap'))?.get('bootstrap');
-  // A dump repeats its bootstrap's static resources in the other sections. Count each once.
-  const inDump = (dumps ?? []).filter(
-    (dump) => isDump('Clusters')(dump) || isDump('Listeners')(dump),
-  );
-  const owners = inDump.length > 0 ? inDump.flatMap(dumpedOwners) : staticOwners(bootstrap);
-  const clusters = new Map<string, ConfigNode>();
-  for (const owner of owners) {
-    const name = owner.get('name')?.text();
-    if (name !== undefined && isCluster(owner)) clusters.set(name, owner);
-  }
-  return { bootstrap, clusters, owners };
-}
-
-function staticOwners(bootstrap: ConfigNode | undefined): ConfigNode[] {
-  return ['clusters', 'listeners'].flatMap(
-    (kind) => bootstrap?.at('static_resources', kind)?.items() ?? [],
-  );
-}
-
-function dumpedOwners(dump: ConfigNode): ConfigNode[] {
-  return dump.entries().flatMap(([, list]) =>
-    list.items().flatMap((item) => {
-      const state = item.get('active_state') ?? item.get('warming_state') ?? item;
-      return state.get('cluster') ?? state.get('listener') ?? [];
-    }),
-  );
-}
-
-function isDump(kind: string): (node: ConfigNode) => boolean {
-  return (node) => node.get('@type')?.text()?.endsWith(`.${kind}ConfigDump`) === true;
-}
-
-function isCluster(owner: ConfigNode): boolean {
-  return ['load_assignment', 'connect_timeout', 'type', 'cluster_type'].some(
-    (name) => owner.get(name) !== undefined,
-  );
-}
-
-function contextsBelow(owner: ConfigNode): TlsContext[] {
-  const found: TlsContext[] = [];
-  for (const node of mapsBelow(owner)) {
-    const type = node.get('@type')?.text() ?? '';
-    const direction = type.endsWith('.DownstreamTlsContext')
-      ? 'downstream'
-      : type.endsWith('.UpstreamTlsContext')
-        ? 'upstream'
-        : undefined;
-    const common = node.get('common_tls_context');
-    if (direction === undefined || common === undefined) continue;
-    const context = contextOf(direction, node, common);
-    const slots = [...context.certificates, ...context.bundles];
-    if (slots.some((slot) => sourceOf(slot) !== undefined)) found.push(context);
-  }
-  return found;
-}
-
-function contextOf(
-  direction: TlsContext['direction'],
-  node: ConfigNode,
-  common: ConfigNode,
-): TlsContext {
-  const combined = common.get('combined_validation_context');
-  const bundles = [
-    common.get('validation_context_sds_secret_config'),
-    combined?.get('validation_context_sds_secret_config'),
-  ].filter((slot) => slot !== undefined);
   return {
-    direction,
     node,
-    common,
-    certificates: common.get('tls_certificate_sds_secret_configs')?.items() ?? [],
-    bundles,
-    staticValidation:
-      combined?.get('default_validation_context') ?? common.get('validation_context'),
+    sanType: sanType ?? 'SAN_TYPE_UNSPECIFIED',
+    kind,
+    value,
+    ignoresCase: matcher?.get('ignore_case')?.text() === 'true',
   };
+}
+
+/** Finds contexts by their content, because those inside QUIC and STARTTLS sockets have no `@type`. */
+function contextsBelow(
+  root: ConfigNode,
+  side: Pick<TlsContext, 'owner' | 'direction'>,
+  reader: ConfigReader,
+): TlsContext[] {
+  const { warn } = reader;
+  const onLimit = () => warn(side.owner, 'this resource is too large or too deep to check in full');
+  return [...mapsBelow(side.owner, onLimit)].flatMap((node) => {
+    const merge = node.get('<<');
+    if (merge !== undefined) warn(merge, 'Envoy has no YAML merge keys, so this was not merged');
+    const common = node.get('common_tls_context');
+    if (common === undefined && !node.get('@type')?.text()?.endsWith('streamTlsContext')) return [];
+    const secrets = common && secretsOf(root, common, reader);
+    if (secrets !== undefined) return [{ ...side, node, ...secrets }];
+    warn(node, 'this TLS context was not checked, because it has no SDS subscription to the agent');
+    return [];
+  });
+}
+
+/** Returns undefined for a context without a gRPC subscription, which need not be meant for SPIFFE. */
+function secretsOf(root: ConfigNode, common: ConfigNode, reader: ConfigReader) {
+  const combined = common.get('combined_validation_context');
+  const bundles = [common, combined].flatMap(
+    (one) => one?.get('validation_context_sds_secret_config') ?? [],
+  );
+  const certificates = common.get('tls_certificate_sds_secret_configs')?.items() ?? [];
+  if (![...certificates, ...bundles].some(sourceOf)) return undefined;
+  const validations = [
+    combined?.get('default_validation_context') ?? common.get('validation_context'),
+    ...bundles
+      .filter((slot) => sourceOf(slot) === undefined)
+      .map((slot) => findSecret(root, slot, reader)?.get('validation_context')),
+  ].filter((one) => one !== undefined);
+  return { common, certificates, bundles, validations };
 }

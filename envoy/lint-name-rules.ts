@@ -41,7 +41,7 @@ export const nameRules: readonly Rule[] = [
   {
     rule: 'node-identity-missing',
     risk: 'Envoy refuses an SDS configuration without both, and does not start',
-    fix: 'set node.id and node.cluster in the bootstrap',
+    fix: 'set node.id and node.cluster in the bootstrap; Envoy also takes them from --service-node and --service-cluster, which lint cannot see',
     find: (config) => {
       if (config.sources.length === 0 || config.bootstrap === undefined) return [];
       const node = config.bootstrap.get('node');
@@ -85,13 +85,13 @@ function isTrustDomainId(slot: ConfigNode): boolean {
   return nameOf(slot).startsWith('spiffe://') && isBundleName(nameOf(slot));
 }
 
-/** Returns the trust domains of a context's peers, bundle and own ID. */
+/** Returns the trust domains of a context's peers and bundle. Its own ID tells that of ROOTCA. */
 function trustDomains(context: TlsContext): Set<string> {
   const texts = [
     ...sanMatchers(context)
       .filter((matcher) => matcher.kind === 'exact' || matcher.kind === 'prefix')
       .map((matcher) => matcher.value),
-    ...[...context.bundles, ...context.certificates].map(nameOf),
+    ...(context.bundles.some(isTrustDomainId) ? context.bundles : context.certificates).map(nameOf),
   ];
   return new Set(texts.flatMap((text) => /^spiffe:\/\/([^/]+)/.exec(text)?.[1] ?? []));
 }

@@ -6,6 +6,8 @@ export interface Finding {
   readonly rule: string;
   /** The 1-based line in the input. */
   readonly line: number;
+  /** Set if the line is in a file that the input names. */
+  readonly file?: string;
   readonly risk: string;
   readonly fix: string;
 }
@@ -21,4 +23,6 @@ export interface Rule {
 export interface LintOptions {
   /** The agent's socket, if known. Any other path in the configuration is then a finding. */
   readonly socketPath?: string;
+  /** Reads an LDS, CDS or SDS file. A file that cannot be read causes a warning. */
+  readonly readFile?: (path: string) => string;
 }

@@ -16,6 +16,15 @@ export const transportRules: readonly Rule[] = [
     find: (config) => services(config).flatMap(({ service }) => service.get('google_grpc') ?? []),
   },
   {
+    rule: 'sds-api-type-wrong',
+    risk: 'Envoy does not start, or asks in a protocol that the agent does not serve',
+    fix: 'set api_type to GRPC or DELTA_GRPC in api_config_source',
+    find: (config) =>
+      config.sources
+        .map(({ api }) => api)
+        .filter((api) => !['GRPC', 'DELTA_GRPC'].includes(api.get('api_type')?.text() ?? '')),
+  },
+  {
     rule: 'sds-cluster-not-http2',
     risk: 'gRPC needs HTTP/2: Envoy speaks HTTP/1.1 to the agent and never gets a secret',
     fix: 'add explicit_http_config.http2_protocol_options to the HttpProtocolOptions of the SDS cluster',
@@ -56,12 +65,15 @@ export const transportRules: readonly Rule[] = [
     rule: 'admin-reveals-token',
     risk: "a process that reaches the admin interface can turn on debug logging, which writes the agent's tokens to Envoy's log",
     fix: 'remove admin, or give it allow_paths without /logging',
-    find: ({ root, bootstrap }) => {
+    find: ({ documents, bootstrap }) => {
       const admin = bootstrap?.get('admin');
-      const usesToken = mapsBelow(root).some(
-        (map) =>
-          map.get('sds_config') !== undefined && map.get('name')?.text()?.startsWith('token:'),
-      );
+      const usesToken = documents
+        .values()
+        .flatMap((one) => mapsBelow(one))
+        .some(
+          (map) =>
+            map.get('sds_config') !== undefined && map.get('name')?.text()?.startsWith('token:'),
+        );
       if (!usesToken || admin?.get('address') === undefined) return [];
       const allowed = admin.get('allow_paths')?.items() ?? [];
       const allowsLogging = allowed.some((path) => {

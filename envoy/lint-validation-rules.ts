@@ -1,5 +1,7 @@
 import type { Rule } from './lint-rule.ts';
-import { sanMatchers, type SanMatcher } from './lint-model.ts';
+import { mapsBelow } from './config-tree.ts';
+import { isLoose } from './lint-loose-matcher.ts';
+import { sanMatchers, sourceOf, validationSettings, type TlsContext } from './lint-model.ts';
 
 /** Rules about which peers an Envoy accepts. */
 export const validationRules: readonly Rule[] = [
@@ -9,7 +11,7 @@ export const validationRules: readonly Rule[] = [
     fix: 'add a combined_validation_context with SAN matchers and the bundle over SDS',
     find: (config) =>
       config.contexts
-        .filter((one) => one.bundles.length === 0 && one.staticValidation === undefined)
+        .filter((one) => one.bundles.length === 0 && one.validations.length === 0)
         .map((one) => one.common),
   },
   {
@@ -17,9 +19,9 @@ export const validationRules: readonly Rule[] = [
     risk: 'an empty secret, or a certificate under the name of the bundle, switches verification off',
     fix: 'move validation_context_sds_secret_config into a combined_validation_context whose default_validation_context has SAN matchers',
     find: (config) =>
-      config.contexts.flatMap(
-        (one) => one.common.get('validation_context_sds_secret_config') ?? [],
-      ),
+      config.contexts
+        .filter((one) => one.validations.length === 0)
+        .flatMap((one) => one.common.get('validation_context_sds_secret_config') ?? []),
   },
   {
     rule: 'san-matcher-missing',
@@ -27,9 +29,9 @@ export const validationRules: readonly Rule[] = [
     fix: 'add match_typed_subject_alt_names with san_type URI and the SPIFFE IDs of the peers to default_validation_context',
     find: (config) =>
       config.contexts
-        .filter((one) => sanMatchers(one).length === 0)
+        .filter((one) => sanMatchers(one).length === 0 && !isPinned(one))
         .flatMap(
-          (one) => one.staticValidation ?? one.common.get('combined_validation_context') ?? [],
+          (one) => one.validations[0] ?? one.common.get('combined_validation_context') ?? [],
         ),
   },
   {
@@ -55,13 +57,51 @@ export const validationRules: readonly Rule[] = [
       ),
   },
   {
+    rule: 'untrusted-accepted',
+    risk: 'with a plain trusted_ca bundle, a certificate that fails verification is accepted, even a self-signed one',
+    fix: 'remove trust_chain_verification',
+    find: (config) =>
+      config.contexts
+        .flatMap((one) => validationSettings(one, 'trust_chain_verification'))
+        .filter((node) => node.text() !== 'VERIFY_TRUST_CHAIN'),
+  },
+  {
+    rule: 'expired-accepted',
+    risk: 'an X509-SVID stays usable after it expires, so a stolen or withdrawn identity never ends',
+    fix: 'remove allow_expired_certificate',
+    find: (config) =>
+      config.contexts
+        .flatMap((one) => validationSettings(one, 'allow_expired_certificate'))
+        .filter((node) => node.text() === 'true'),
+  },
+  {
+    rule: 'san-matcher-overridden',
+    risk: 'a host name can take the place of the SAN matchers: any identity with that DNS name is accepted',
+    fix: 'remove auto_sni_san_validation and auto_san_validation',
+    find: (config) =>
+      config.contexts
+        .filter((one) => one.direction === 'upstream')
+        .flatMap((one) => [
+          one.node.get('auto_sni_san_validation'),
+          ...mapsBelow(one.owner).map((map) => map.get('auto_san_validation')),
+        ])
+        .flatMap((node) => (node?.text() === 'true' ? [node] : [])),
+  },
+  {
     rule: 'rootca-beside-spiffe-validator',
     risk: 'the static SPIFFE validator and the bundle from SDS are merged: its trust domains stay trusted beside those of the agent, or Envoy refuses the bundle as given twice',
     fix: 'remove custom_validator_config from default_validation_context; the agent sends the validator with the bundle',
     find: (config) =>
       config.contexts
         .filter((one) => one.bundles.length > 0)
-        .flatMap((one) => one.staticValidation?.get('custom_validator_config') ?? []),
+        .flatMap(
+          (one) =>
+            one.common.at(
+              'combined_validation_context',
+              'default_validation_context',
+              'custom_validator_config',
+            ) ?? [],
+        ),
   },
   {
     rule: 'client-certificate-optional',
@@ -75,20 +115,9 @@ export const validationRules: readonly Rule[] = [
   },
 ];
 
-/**
- * Returns true if a matcher is too broad. A prefix must end at a path segment boundary; a regular
- * expression only needs to start with the scheme.
- */
-function isLoose(matcher: SanMatcher): boolean {
-  if (matcher.sanType !== 'URI') return false;
-  switch (matcher.kind) {
-    case 'exact':
-      return false;
-    case 'safe_regex':
-      return !/^\^?spiffe:\/\/[^/]/.test(matcher.value);
-    case 'prefix':
-      return !/^spiffe:\/\/[^/]+\/(.*\/)?$/.test(matcher.value);
-    default:
-      return true;
-  }
+/** Returns true if only listed certificates pass. The SPIFFE validator, which the agent sends, ignores such a list. */
+function isPinned(context: TlsContext): boolean {
+  const has = (field: string) => validationSettings(context, field).length > 0;
+  if (context.bundles.some(sourceOf) || has('custom_validator_config')) return false;
+  return has('verify_certificate_hash') || has('verify_certificate_spki');
 }

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse, stringify } from 'yaml';
 import { hasCode } from '../common/errors/spiffe-error.ts';
+import { respell } from '../testkit/envoy/respell.ts';
 import { renderBootstrap } from './bootstrap.ts';
 import { lintEnvoyConfig, lintRules } from './lint.ts';
 
@@ -39,13 +40,17 @@ const badFiles: readonly (readonly [rule: string, ...lines: string[]])[] = [
   ],
   ['timeout-short', 'initial_fetch_timeout: 1s', 'sds_config: *sds'],
   ['upstream-secret-blocks-ports', '- name: spiffe://example.org/payer'],
+  ['expired-accepted', 'allow_expired_certificate: true'],
+  ['san-matcher-overridden', 'auto_sni_san_validation: true'],
+  ['sds-api-type-wrong', 'api_config_source:', 'sds_config: *sds'],
+  ['untrusted-accepted', 'trust_chain_verification: ACCEPT_UNTRUSTED'],
   ['validation-missing', 'common_tls_context:'],
 ];
 
 for (const [rule, ...expected] of badFiles) {
   test(`lintEnvoyConfig reports only ${rule}, at the right line, for its bad file`, () => {
     const text = read(`testdata/${rule}.yaml`);
-    const findings = lintEnvoyConfig(text);
+    const findings = lintEnvoyConfig(text).findings;
     const lines = text.split('\n');
     assert.deepEqual(
       findings.map((one) => [one.rule, lines[one.line - 1]?.trim()]),
@@ -70,7 +75,8 @@ test('every lint rule states its risk and fix in the style of an error message',
 test('lintEnvoyConfig finds nothing in the samples', () => {
   const names = readdirSync(folder('samples'));
   assert.ok(names.length >= 2);
-  for (const name of names) assert.deepEqual(lintEnvoyConfig(read(`samples/${name}`)), [], name);
+  for (const name of names)
+    assert.deepEqual(lintEnvoyConfig(read(`samples/${name}`)).findings, [], name);
 });
 
 test('lintEnvoyConfig finds nothing in a generated bootstrap as YAML, JSON or camel case JSON', () => {
@@ -82,22 +88,22 @@ test('lintEnvoyConfig finds nothing in a generated bootstrap as YAML, JSON or ca
     ],
   });
   const json = JSON.stringify(parse(yaml), null, 2);
-  assert.deepEqual(lintEnvoyConfig(yaml), []);
-  assert.deepEqual(lintEnvoyConfig(json), []);
-  assert.deepEqual(lintEnvoyConfig(camelCased(json)), []);
+  assert.deepEqual(lintEnvoyConfig(yaml).findings, []);
+  assert.deepEqual(lintEnvoyConfig(json).findings, []);
+  assert.deepEqual(lintEnvoyConfig(camelCased(json)).findings, []);
 });
 
 test('lintEnvoyConfig reports the right line in camel case JSON', () => {
   const bad = JSON.stringify(parse(read('testdata/node-in-every-message.yaml')), null, 2);
   const text = camelCased(bad);
   const at = text.split('\n').findIndex((line) => line.includes('"apiConfigSource"')) + 1;
-  const [first] = lintEnvoyConfig(text);
+  const [first] = lintEnvoyConfig(text).findings;
   assert.deepEqual([first?.rule, first?.line], ['node-in-every-message', at]);
 });
 
 test('lintEnvoyConfig reports a socket that differs from the given agent socket', () => {
   const text = read('samples/web-sidecar.yaml');
-  const known = (socketPath: string) => lintEnvoyConfig(text, { socketPath });
+  const known = (socketPath: string) => lintEnvoyConfig(text, { socketPath }).findings;
   assert.deepEqual(known('/tmp/spire-agent/public/api.sock'), []);
   assert.deepEqual(
     known('/run/sigil/agent.sock').map((one) => one.rule),
@@ -113,7 +119,7 @@ for (const [name, path] of [
   test(`lintEnvoyConfig reports an agent socket with ${name}`, () => {
     const text = read('samples/web-sidecar.yaml').replace('/tmp/spire-agent/public/api.sock', path);
     assert.deepEqual(
-      lintEnvoyConfig(text).map((one) => one.rule),
+      lintEnvoyConfig(text).findings.map((one) => one.rule),
       ['sds-socket-wrong'],
     );
   });
@@ -122,7 +128,7 @@ for (const [name, path] of [
 test('lintEnvoyConfig reports a missing SDS cluster as sds-socket-wrong', () => {
   const text = read('samples/federation.yaml').replace('- name: sigil_agent', '- name: other');
   assert.deepEqual(
-    lintEnvoyConfig(text).map((one) => one.rule),
+    lintEnvoyConfig(text).findings.map((one) => one.rule),
     ['sds-socket-wrong', 'sds-socket-wrong'],
   );
 });
@@ -137,7 +143,7 @@ test('lintEnvoyConfig ignores secrets from files or ADS, and contexts without SD
       { name: 'ads', sds_config: { ads: {} } },
     ],
   };
-  assert.deepEqual(lintEnvoyConfig(stringify(plain)), []);
+  assert.deepEqual(lintEnvoyConfig(stringify(plain)).findings, []);
 });
 
 for (const [name, text, expected] of [
@@ -212,7 +218,49 @@ test('lintEnvoyConfig terminates on exponentially repeated aliases', () => {
   const rows = Array.from({ length: 40 }, (_, at) => `l${at + 1}: &l${at + 1} [*l${at}, *l${at}]`);
   const text = ['static_resources:', '  clusters:', '  - l0: &l0 [x]'];
   const nested = rows.map((row) => `    ${row}`);
-  assert.deepEqual(lintEnvoyConfig([...text, ...nested, ''].join('\n')), []);
+  assert.deepEqual(lintEnvoyConfig([...text, ...nested, ''].join('\n')).findings, []);
+});
+
+test('lintEnvoyConfig gives the same findings for every spelling of a file', () => {
+  const rulesOf = (text: string) => new Set(lintEnvoyConfig(text).findings.map(({ rule }) => rule));
+  const files = ['samples/federation', ...badFiles.map(([rule]) => `testdata/${rule}`)];
+  for (const [index, file] of files.entries()) {
+    const text = read(`${file}.yaml`);
+    const [config, expected] = [parse(text) as unknown, rulesOf(text)];
+    for (let seed = index * 5; seed < index * 5 + 5; seed += 1) {
+      assert.deepEqual(rulesOf(respell(config, seed)), expected, `${file}, seed ${seed}`);
+    }
+  }
+});
+
+test('lintEnvoyConfig names the file of a finding, and warns of sources that it cannot read', () => {
+  const { listeners } = (parse(read('testdata/validation-missing.yaml')) as Bootstrap)
+    .static_resources;
+  const text =
+    'node: { id: a, cluster: b }\ndynamic_resources:\n  lds_config: { path: lds.yaml }\n  cds_config: { ads: {} }';
+  const seen = lintEnvoyConfig(text, { readFile: () => stringify({ resources: listeners }) });
+  assert.deepEqual(
+    seen.findings.map(({ rule, file }) => [rule, file]),
+    [['validation-missing', 'lds.yaml']],
+  );
+  assert.deepEqual([seen.checked.tls_contexts, seen.warnings.map(({ line }) => line)], [1, [4]]);
+  const unseen = lintEnvoyConfig(text, { readFile: read });
+  assert.deepEqual([unseen.findings, unseen.warnings.map(({ line }) => line)], [[], [1, 3, 4]]);
+});
+
+test('lintEnvoyConfig warns of a filter chain without TLS beside a checked one', () => {
+  const text = read('samples/federation.yaml').replace(
+    'filter_chains:',
+    'default_filter_chain: {}\n      $&',
+  );
+  assert.match(lintEnvoyConfig(text).warnings[0]?.message ?? '', /use no TLS/);
+});
+
+test('lintEnvoyConfig rejects a field that is given in two spellings', () => {
+  assert.throws(
+    () => lintEnvoyConfig('static_resources: {}\nstaticResources: {}'),
+    /line 2: static_resources is given twice/,
+  );
 });
 
 interface Bootstrap {

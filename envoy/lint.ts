@@ -1,26 +1,57 @@
 import { checkIsEnvoyConfig } from './config-kind.ts';
-import { parseConfigTree } from './config-tree.ts';
+import { parseConfigTree, type ConfigNode } from './config-tree.ts';
+import { warnOfBlindSpots } from './lint-blind-spots.ts';
 import { readEnvoyConfig } from './lint-model.ts';
 import type { Finding, LintOptions, Rule } from './lint-rule.ts';
 import { nameRules } from './lint-name-rules.ts';
 import { transportRules } from './lint-transport-rules.ts';
 import { validationRules } from './lint-validation-rules.ts';
 
+export interface LintReport {
+  readonly findings: readonly Finding[];
+  /** What could not be checked. */
+  readonly warnings: readonly Warning[];
+  readonly checked: { readonly tls_contexts: number };
+}
+
+type Warning = ConfigNode['place'] & { readonly message: string };
+
 /**
- * Checks how an Envoy uses SDS. Takes a bootstrap (YAML or JSON) or a `/config_dump` response and
- * returns the findings in line order. Ignores TLS contexts without SDS. Throws CONFIG_INVALID if
- * the text is not an Envoy configuration.
+ * Checks how an Envoy uses SDS. Takes a bootstrap (YAML or JSON) or a `/config_dump` response.
+ * Throws CONFIG_INVALID if the text is not an Envoy configuration.
  */
-export function lintEnvoyConfig(text: string, options: LintOptions = {}): Finding[] {
+export function lintEnvoyConfig(text: string, options: LintOptions = {}): LintReport {
   const root = parseConfigTree(text);
   checkIsEnvoyConfig(root);
-  const config = readEnvoyConfig(root);
-  const findings = lintRules.flatMap((rule) => {
-    const lines = new Set([...rule.find(config, options)].map((node) => node.line));
-    return [...lines].map((line) => ({ rule: rule.rule, line, risk: rule.risk, fix: rule.fix }));
-  });
-  return findings.sort((a, b) => a.line - b.line || a.rule.localeCompare(b.rule));
+  const warnings: Warning[] = [];
+  const warn = (node: ConfigNode, message: string) =>
+    void warnings.push({ ...node.place, message });
+  const config = readEnvoyConfig(root, { readFile: options.readFile, warn });
+  for (const context of config.contexts) warnOfBlindSpots(context, warn);
+  if (config.contexts.length === 0) warn(root, 'found no TLS context that uses the agent');
+  const findings = lintRules
+    .toSorted((a, b) => a.rule.localeCompare(b.rule))
+    .flatMap((rule) =>
+      [...rule.find(config, options)].map(({ place }) => ({
+        rule: rule.rule,
+        ...place,
+        risk: rule.risk,
+        fix: rule.fix,
+      })),
+    );
+  return {
+    findings: distinctInOrder(findings),
+    warnings: distinctInOrder(warnings),
+    checked: { tls_contexts: config.contexts.length },
+  };
 }
 
 /** Every rule, for the documentation and the tests. */
 export const lintRules: readonly Rule[] = [...validationRules, ...nameRules, ...transportRules];
+
+function distinctInOrder<T extends ConfigNode['place']>(rows: readonly T[]): T[] {
+  const distinct = new Map(rows.map((row) => [JSON.stringify(row), row]));
+  return [...distinct.values()].sort(
+    (a, b) => (a.file ?? '').localeCompare(b.file ?? '') || a.line - b.line,
+  );
+}

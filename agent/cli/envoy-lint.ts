@@ -1,12 +1,12 @@
+import { readFileSync, statSync } from 'node:fs';
 import { defineCommand, exitCodes } from '../../common/cli/command.ts';
-import { readInput } from '../../common/cli/files.ts';
+import { inputText, readInput } from '../../common/cli/files.ts';
 import { stringFlag } from '../../common/cli/flags.ts';
 import { outputFlag } from '../../common/cli/output.ts';
 import { countText } from '../../common/cli/text.ts';
 import { socketPathOf } from '../../common/text/unix-address.ts';
-import type { Finding } from '../../envoy/lint-rule.ts';
 import { hasCode, messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
-import { lintEnvoyConfig } from '../../envoy/lint.ts';
+import { lintEnvoyConfig, type LintReport } from '../../envoy/lint.ts';
 
 /** Finds Envoy settings that trust too much or can lose the identity. SPIRE has no such command. */
 export const envoyLint = defineCommand({
@@ -20,27 +20,45 @@ export const envoyLint = defineCommand({
   run: async ({ output, socketPath }, io, _, file) => {
     const text = await readInput(file, io);
     const name = file === '-' ? 'stdin' : file;
-    const findings = lint(text, name, socketPath);
-    io.stdout.write(
-      output === 'json' ? `${JSON.stringify({ findings })}\n` : lintText(findings, name),
-    );
-    return findings.length === 0 ? exitCodes.ok : exitCodes.failed;
+    const report = lint(text, name, socketPath);
+    io.stdout.write(output === 'json' ? `${JSON.stringify(report)}\n` : lintText(report, name));
+    return report.findings.length === 0 ? exitCodes.ok : exitCodes.failed;
   },
 });
 
-function lint(text: string, name: string, socketPath: string): Finding[] {
+function lint(text: string, name: string, socketPath: string): LintReport {
   try {
-    return lintEnvoyConfig(text, socketPath === '' ? {} : { socketPath: socketPathOf(socketPath) });
+    return lintEnvoyConfig(text, {
+      readFile,
+      ...(socketPath !== '' && { socketPath: socketPathOf(socketPath) }),
+    });
   } catch (error) {
     if (!hasCode(error, 'CONFIG_INVALID')) throw error;
     throw new SpiffeError('CONFIG_INVALID', `${name}: ${messageOf(error)}`, { cause: error });
   }
 }
 
-function lintText(findings: readonly Finding[], name: string): string {
-  const rows = findings.map(
-    ({ fix, line, risk, rule }) => `${name}:${line}: ${rule}\n  Risk: ${risk}\n  Fix:  ${fix}\n\n`,
-  );
+function readFile(path: string): string {
+  if (!statSync(path).isFile()) throw new SpiffeError('INVALID_ARGUMENT', 'not a regular file');
+  return inputText(readFileSync(path), 'the file');
+}
+
+function lintText(report: LintReport, name: string): string {
+  return [
+    ...report.findings.map(
+      ({ file = name, fix, line, risk, rule }) =>
+        `${file}:${line}: ${rule}\n  Risk: ${risk}\n  Fix:  ${fix}\n\n`,
+    ),
+    ...report.warnings.map(
+      ({ file = name, line, message }) => `${file}:${line}: warning: ${message}\n`,
+    ),
+    `${summaryOf(report, name)}\n`,
+  ].join('');
+}
+
+function summaryOf({ checked, findings, warnings }: LintReport, name: string): string {
+  if (checked.tls_contexts + findings.length === 0) return `No TLS context was checked in ${name}.`;
   const count = findings.length === 0 ? 'Nothing' : countText(findings.length, 'thing', 'things');
-  return `${rows.join('')}${count} to fix in ${name}.\n`;
+  const scope = warnings.length === 0 ? name : `the checked parts of ${name}`;
+  return `Checked ${countText(checked.tls_contexts, 'TLS context', 'TLS contexts')}.\n${count} to fix in ${scope}.`;
 }

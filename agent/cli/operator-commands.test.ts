@@ -343,7 +343,11 @@ node: { id: a, cluster: b }
 test('envoy lint reads a file or standard input, and exits with 1 when it has findings', async () => {
   const lint = (words: string, stdin = '') =>
     runCaptured(clientCommands, ['envoy', 'lint', ...words.split(' ')], { stdin });
-  assert.deepEqual(await lint('-', loose), { code: 0, out: 'Nothing to fix in stdin.\n', err: '' });
+  assert.deepEqual(await lint('-', loose), {
+    code: 0,
+    out: 'stdin:1: warning: found no TLS context that uses the agent\nNo TLS context was checked in stdin.\n',
+    err: '',
+  });
   const file = 'envoy/testdata/google-grpc.yaml';
   const { code, out } = await lint(file);
   assert.equal(code, 1);

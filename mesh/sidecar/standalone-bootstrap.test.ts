@@ -30,7 +30,7 @@ test("renderMeshBootstrap passes a real Envoy's validation and the linter", () =
     inbound: [...httpListeners(8), tcp],
     upstreams: [upstream],
   });
-  assert.deepEqual(lintEnvoyConfig(text), []);
+  assert.deepEqual(lintEnvoyConfig(text).findings, []);
   const path = join(temporaryFolder(), 'bootstrap.yaml');
   writeFileSync(path, text);
   execFileSync(envoyBinary(), ['--mode', 'validate', '-c', path], { stdio: 'pipe' });

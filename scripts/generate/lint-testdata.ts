@@ -9,6 +9,31 @@ const sample = readFileSync(
 
 const matchers = /\n {18}default_validation_context:\n(?: {20}.*\n)(?: {22}.*\n)+/;
 
+const upstream = `    - name: billing
+      connect_timeout: 1s
+      transport_socket:
+        name: envoy.transport_sockets.tls
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext
+          common_tls_context:
+            tls_certificate_sds_secret_configs:
+              - name: spiffe://example.org/payer
+                sds_config: &waiting
+                  initial_fetch_timeout: 0s
+                  api_config_source:
+                    api_type: GRPC
+                    set_node_on_first_message_only: true
+                    grpc_services:
+                      - envoy_grpc: { cluster_name: sigil_agent }
+            combined_validation_context:
+              default_validation_context:
+                match_typed_subject_alt_names:
+                  - { san_type: URI, matcher: { exact: 'spiffe://example.org/billing' } }
+              validation_context_sds_secret_config: { name: ROOTCA, sds_config: *waiting }
+
+  listeners:`;
+const validation = 'default_validation_context:';
+
 /** The finding, the text to replace, and its replacement. */
 const defects: readonly (readonly [name: string, from: string | RegExp, to: string])[] = [
   ['validation-missing', /\n {16}combined_validation_context:\n(?: {18}.*\n)+/, '\n'],
@@ -40,33 +65,25 @@ const defects: readonly (readonly [name: string, from: string | RegExp, to: stri
   ['bundle-slot-names-svid', 'name: ALL', 'name: spiffe://example.org/orders'],
   ['certificate-slot-names-bundle', /name: spiffe:.*/, 'name: ROOTCA'],
   ['federation-needs-all', 'name: ALL', 'name: ROOTCA'],
+  ['upstream-secret-blocks-ports', '\n  listeners:', upstream],
   [
-    'upstream-secret-blocks-ports',
+    'san-matcher-overridden',
     '\n  listeners:',
-    `    - name: billing
-      connect_timeout: 1s
-      transport_socket:
-        name: envoy.transport_sockets.tls
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext
-          common_tls_context:
-            tls_certificate_sds_secret_configs:
-              - name: spiffe://example.org/payer
-                sds_config: &waiting
-                  initial_fetch_timeout: 0s
-                  api_config_source:
-                    api_type: GRPC
-                    set_node_on_first_message_only: true
-                    grpc_services:
-                      - envoy_grpc: { cluster_name: sigil_agent }
-            combined_validation_context:
-              default_validation_context:
-                match_typed_subject_alt_names:
-                  - { san_type: URI, matcher: { exact: 'spiffe://example.org/billing' } }
-              validation_context_sds_secret_config: { name: ROOTCA, sds_config: *waiting }
-
-  listeners:`,
+    upstream
+      .replace('0s', '15s')
+      .replace('common_tls', 'auto_sni_san_validation: true\n          common_tls'),
   ],
+  [
+    'untrusted-accepted',
+    validation,
+    `${validation}\n${' '.repeat(20)}trust_chain_verification: ACCEPT_UNTRUSTED`,
+  ],
+  [
+    'expired-accepted',
+    validation,
+    `${validation}\n${' '.repeat(20)}allow_expired_certificate: true`,
+  ],
+  ['sds-api-type-wrong', /\n *api_type: .*/, ''],
   ['node-identity-missing', ', cluster: orders', ''],
   [
     'google-grpc',

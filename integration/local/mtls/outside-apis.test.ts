@@ -252,8 +252,8 @@ test("no token reaches a log, a command or Envoy's admin interface, and the lint
     for (const [at, output] of outputs.entries())
       assert.ok(!output.includes(secret), `${secret} in ${at}`);
   const bootstrap = readFileSync(bootstrapPath, 'utf8');
-  assert.deepEqual(lintEnvoyConfig(bootstrap), []);
-  const rules = lintEnvoyConfig(bootstrap.replace('prefix: /certs', 'prefix: /')).map(
+  assert.deepEqual(lintEnvoyConfig(bootstrap).findings, []);
+  const rules = lintEnvoyConfig(bootstrap.replace('prefix: /certs', 'prefix: /')).findings.map(
     ({ rule }) => rule,
   );
   assert.deepEqual(rules, ['admin-reveals-token']);

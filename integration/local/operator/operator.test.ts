@@ -241,7 +241,8 @@ test('envoy lint accepts the running configuration of a generated bootstrap, and
   const dump = workspace.path('config_dump.json');
   writeFileSync(dump, await pair.web.admin.configDump());
   const good = await lint(dump);
-  assert.deepEqual([good.code, good.stdout], [0, `Nothing to fix in ${dump}.\n`], good.stderr);
+  const verdict = good.stdout.replace(/^Checked [1-9]\d* TLS contexts?\.\n/, '');
+  assert.deepEqual([good.code, verdict], [0, `Nothing to fix in ${dump}.\n`], good.stderr);
   const bad = await lint('envoy/testdata/san-matcher-missing.yaml');
   assert.equal(bad.code, 1);
   assert.match(

@@ -1,0 +1,34 @@
+import { definitionOf } from './schema.ts';
+
+/** Converts a field's JSON name to snake case. Leaves other keys alone, such as the names of extensions. */
+export function canonicalName(key: string): string {
+  return key.includes('.') ? key : key.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+}
+
+/** Returns an enum's name for its number or any letter case, and `true` for each word that YAML 1.1 or protobuf has for it. */
+export function canonicalText(field: string, text: string): string {
+  if (booleans.has(field)) return String(/^(true|t|1|y|yes|on)$/i.test(text));
+  const type = enums.get(field);
+  if (type === undefined) return text;
+  const values = definitionOf(type).fields.values();
+  return values.find(({ number }) => number === Number(text))?.name ?? text.toUpperCase();
+}
+
+const tls = 'envoy.extensions.transport_sockets.tls.v3';
+
+/** The enum fields that rules read. */
+const enums = new Map([
+  ['api_type', 'envoy.config.core.v3.ApiConfigSource.ApiType'],
+  ['san_type', `${tls}.SubjectAltNameMatcher.SanType`],
+  ['trust_chain_verification', `${tls}.CertificateValidationContext.TrustChainVerification`],
+]);
+
+/** The boolean fields that rules read. */
+const booleans = new Set([
+  'allow_expired_certificate',
+  'auto_san_validation',
+  'auto_sni_san_validation',
+  'ignore_case',
+  'require_client_certificate',
+  'set_node_on_first_message_only',
+]);
