@@ -76,6 +76,24 @@ test('createBackup writes a complete, private folder and does not overwrite one'
   assert.throws(backup, { code: 'ALREADY_EXISTS' });
 });
 
+test('a backup carries the identifier by which a server finds its keys in a key service', async (t) => {
+  const {
+    places: { trustDomain, socketPath, databasePath },
+    output,
+  } = await setUp(t);
+  const [identifierPath, folder] = [join(temporaryFolder(), 'id'), temporaryFolder()];
+  writeFileSync(identifierPath, 'the identifier');
+  const places = { trustDomain, socketPath, databasePath, identifierPath, warnings: [] };
+  createBackup({ places, output, version: 'test', clock });
+  const target = {
+    trustDomain,
+    databasePath: join(folder, 'db'),
+    identifierPath: join(folder, 'id'),
+  };
+  restoreBackup({ places: target, input: output, force: false, clock });
+  assert.equal(readFileSync(target.identifierPath, 'utf8'), 'the identifier');
+});
+
 test('copyDatabase reports why the copy failed', () => {
   const source = join(temporaryFolder(), 'source.sqlite3');
   new DatabaseSync(source).close();

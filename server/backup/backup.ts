@@ -7,12 +7,19 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } fr
 import { dirname, join } from 'node:path';
 import type { Clock } from '../../common/clock/clock.ts';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
-import { syncFile, writeFileAtomically } from '../../common/files/atomic-file.ts';
+import { findFile, syncFile, writeFileAtomically } from '../../common/files/atomic-file.ts';
 import { readKeyFile } from '../../common/keymanager/key-file.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import { subjectKeyIdOf } from '../../common/x509/key-identifier.ts';
 import { copyDatabase, inspectDatabase, type DatabaseSummary } from '../datastore/sqlite/copy.ts';
-import { databaseName, digestOf, keysName, manifestName, type Manifest } from './manifest.ts';
+import {
+  databaseName,
+  digestOf,
+  identifierName,
+  keysName,
+  manifestName,
+  type Manifest,
+} from './manifest.ts';
 import type { Places } from './places.ts';
 
 interface BackupOptions {
@@ -41,6 +48,11 @@ export function createBackup({ places, output, version, clock }: BackupOptions):
   try {
     const summary = copyAll(places, unfinished);
     const names = [databaseName, ...(places.keysPath === undefined ? [] : [keysName])];
+    const identifier = places.identifierPath && findFile(places.identifierPath);
+    if (identifier) {
+      writeFileAtomically(join(unfinished, identifierName), identifier.toString(), 0o600);
+      names.push(identifierName);
+    }
     const manifest: Manifest = {
       format: 1,
       trust_domain: places.trustDomain,

@@ -7,6 +7,7 @@ import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 export const manifestName = 'manifest.json';
 export const databaseName = 'datastore.sqlite3';
 export const keysName = 'keys.json';
+export const identifierName = 'key-identifier';
 
 const manifestSchema = z.object({
   format: z.literal(1),

@@ -12,7 +12,7 @@ for (const [name, data, warning] of [
   [
     'hashicorp_vault',
     'key_identifier_file = "/id"',
-    /"hashicorp_vault", and "\/id".*copy that file/,
+    /stay with the key manager "hashicorp_vault"\. A restored/,
   ],
 ] as const) {
   test(`placesOf says what a backup lacks with the key manager ${name}`, () => {

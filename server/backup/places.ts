@@ -15,6 +15,8 @@ export interface Places {
   readonly databasePath: string;
   /** Absent when the keys are not in a file. */
   readonly keysPath?: string;
+  /** The file by which the server finds its keys in a key service. */
+  readonly identifierPath?: string;
   /** What the backup will not contain, and why. */
   readonly warnings: readonly string[];
 }
@@ -41,22 +43,26 @@ export function placesOf({ trustDomain, socketPath, plugins }: PlacesConfig): Pl
   if (databasePath === undefined) {
     throw new SpiffeError('FAILED_PRECONDITION', 'the datastore is in memory: there is no file');
   }
-  const { keys_path: keysPath } = settingsOf(plugins, 'KeyManager');
-  const shared = { trustDomain, socketPath, databasePath };
-  if (keysPath !== undefined) return { ...shared, keysPath: resolve(keysPath), warnings: [] };
+  const shared = { trustDomain, socketPath, databasePath, ...keyFilesOf(plugins) };
+  if (shared.keysPath !== undefined) return { ...shared, warnings: [] };
   const keyManager = plugins.find(({ type, enabled }) => type === 'KeyManager' && enabled);
   return { ...shared, warnings: [missingKeysWarning(keyManager)] };
+}
+
+export function keyFilesOf(
+  plugins: readonly PluginBlock[],
+): Pick<Places, 'keysPath' | 'identifierPath'> {
+  const { keys_path: keys, key_identifier_file: identifier } = settingsOf(plugins, 'KeyManager');
+  if (keys !== undefined) return { keysPath: resolve(keys) };
+  return identifier ? { identifierPath: resolve(identifier) } : {};
 }
 
 function missingKeysWarning(keyManager: PluginBlock | undefined): string {
   if (keyManager === undefined || keyManager.name === 'memory') {
     return 'the key manager keeps no file: a restored server makes a new authority, which agents learn from its bundle';
   }
-  const { key_identifier_file: file = '' } = settingsOf([keyManager], 'KeyManager');
   const keys = `the CA's keys, which stay with the key manager ${JSON.stringify(keyManager.name)}`;
-  const identifier =
-    file === '' ? '' : `, and ${JSON.stringify(file)}, which finds them: copy that file yourself`;
-  return `${keys}${identifier}. A restored server makes a new authority if rotations have replaced these keys since`;
+  return `${keys}. A restored server makes a new authority if rotations have replaced these keys since`;
 }
 
 /** Whether the datastore ends with the process. */

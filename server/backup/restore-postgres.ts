@@ -33,13 +33,15 @@ export async function restoreIntoPostgres(
     migrate(copy, by);
     let putAside: string[] = [];
     const beforeCommit = () => {
-      if (keysPath === undefined || restored.manifest.files[keysName] === undefined) return;
-      const isSame = findFile(keysPath)?.equals(readFileSync(join(input, keysName)));
+      const hasKeys = keysPath !== undefined && restored.manifest.files[keysName] !== undefined;
+      const isSame = hasKeys
+        ? findFile(keysPath)?.equals(readFileSync(join(input, keysName)))
+        : undefined;
       if (isSame === false && !force) {
         const rule = `${JSON.stringify(keysPath)} would be replaced: -force puts what is there aside`;
         throw new SpiffeError('ALREADY_EXISTS', rule);
       }
-      if (isSame !== true) putAside = installKeys(input, keysPath, clock.now());
+      if (isSame !== true) putAside = installKeys(input, restored.manifest, places, clock.now());
     };
     const tables = [...essentialTables, 'agent_reports', 'mesh_observations', 'history']
       .values()

@@ -21,11 +21,11 @@ import {
 } from '../datastore/sqlite/copy.ts';
 import { restoringPathOf } from '../datastore/sqlite/database-path.ts';
 import { lockForServer } from '../datastore/sqlite/server-lock.ts';
-import { databaseName, keysName, readManifest, type Manifest } from './manifest.ts';
+import { databaseName, identifierName, keysName, readManifest, type Manifest } from './manifest.ts';
 import type { Places } from './places.ts';
 
 export interface RestoreOptions {
-  readonly places: Pick<Places, 'trustDomain' | 'databasePath' | 'keysPath'>;
+  readonly places: Pick<Places, 'trustDomain' | 'databasePath' | 'keysPath' | 'identifierPath'>;
   /** A folder that `createBackup` made. */
   readonly input: string;
   /** Moves existing files aside instead of failing. */
@@ -93,7 +93,7 @@ function withDatabaseHeld<T>(databasePath: string, work: () => T): T {
 
 /** Copies the database before moving anything. Afterwards only its final rename remains. */
 function prepare(
-  { places: { databasePath, keysPath }, input, clock }: RestoreOptions,
+  { places, input, clock }: RestoreOptions,
   manifest: Manifest,
   restoring: string,
 ): Omit<Restored, 'manifest'> {
@@ -102,20 +102,27 @@ function prepare(
     replayLimits: noteRestore(path, clock.now() + clockSkewMs),
     caExpiryMs: findCaExpiryMs(path),
   }));
-  const hasKeys = keysPath !== undefined && manifest.files[keysName] !== undefined;
   const nowMs = clock.now();
   const putAside = [
-    ...(hasKeys ? installKeys(input, keysPath, nowMs) : []),
-    ...moveAside(databaseFiles(databasePath), nowMs),
+    ...installKeys(input, manifest, places, nowMs),
+    ...moveAside(databaseFiles(places.databasePath), nowMs),
   ];
   return { putAside, ...forgotten };
 }
 
-/** Installs the key file of a backup. Returns the new name of the one that was there. */
-export function installKeys(input: string, keysPath: string, nowMs: number): string[] {
-  makeFolder(dirname(keysPath), 0o700);
-  const putAside = moveAside([keysPath], nowMs);
-  installFile(join(input, keysName), keysPath, () => undefined);
+/** Installs the key manager's file, if the backup has it. Returns the new name of the one that was there. */
+export function installKeys(
+  input: string,
+  { files }: Manifest,
+  { keysPath, identifierPath }: Pick<Places, 'keysPath' | 'identifierPath'>,
+  nowMs: number,
+): string[] {
+  const [name, path] =
+    keysPath === undefined ? [identifierName, identifierPath] : [keysName, keysPath];
+  if (path === undefined || files[name] === undefined) return [];
+  makeFolder(dirname(path), 0o700);
+  const putAside = moveAside([path], nowMs);
+  installFile(join(input, name), path, () => undefined);
   return putAside;
 }
 

@@ -1,8 +1,7 @@
-import { resolve } from 'node:path';
 import { z } from 'zod';
 import type { PluginBlock } from '../../common/config/plugins.ts';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
-import { settingsOf } from '../backup/places.ts';
+import { keyFilesOf, settingsOf } from '../backup/places.ts';
 import { databasePathOf, followTakeover } from '../datastore/sqlite/database-path.ts';
 
 const objectName = z.string().regex(/^[a-z0-9][-.a-z0-9]{0,199}$/, 'must be a Kubernetes name');
@@ -31,7 +30,6 @@ export function resolveStateSecret(
     throw new SpiffeError('CONFIG_INVALID', 'needs a SQLite file as the datastore');
   if (plugins.some((one) => one.enabled && one.type === 'KeyManager' && one.name === 'memory'))
     throw new SpiffeError('CONFIG_INVALID', 'cannot keep the keys of the key manager "memory"');
-  const keys = settingsOf(plugins, 'KeyManager');
-  const keysPath = keys.keys_path ?? keys.key_identifier_file;
-  return { ...block, databasePath, keysPath: keysPath ? resolve(keysPath) : undefined };
+  const { keysPath, identifierPath } = keyFilesOf(plugins);
+  return { ...block, databasePath, keysPath: keysPath ?? identifierPath };
 }

@@ -8,7 +8,7 @@ import { countText } from '../../../common/cli/text.ts';
 import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
 import { isSocketServed } from '../../../common/rpc/server/socket-file.ts';
 import { createBackup } from '../../backup/backup.ts';
-import { placesOf, settingsOf } from '../../backup/places.ts';
+import { keyFilesOf, placesOf, settingsOf } from '../../backup/places.ts';
 import { restoreBackup, type Restored, type RestoreOptions } from '../../backup/restore.ts';
 import type { ServerConfig } from '../../config.ts';
 import { restoreIntoSecret } from '../../state/restore-secret.ts';
@@ -111,8 +111,7 @@ async function restore(
   );
   if (type === 'postgres') {
     const { restoreIntoPostgres } = await import('../../backup/restore-postgres.ts');
-    const { keys_path: keysPath } = settingsOf(plugins, 'KeyManager');
-    const places = { trustDomain, ...(keysPath !== undefined && { keysPath }) };
+    const places = { trustDomain, ...keyFilesOf(plugins) };
     return restoreIntoPostgres({ ...options, places, connectionString });
   }
   const local = { ...options, places: placesOf(config) };
