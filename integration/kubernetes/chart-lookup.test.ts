@@ -167,7 +167,7 @@ for (const [name, allowed] of [
   ['PostgreSQL', 'postgres none'],
   ['no storage', 'none'],
   ['an uninstalled volume', 'volume both postgres none'],
-  ['an uninstalled Secret', 'both secret postgres'],
+  ['an uninstalled Secret', 'both secret'],
 ] as const) {
   test(`without consent, the chart moves from ${name} only to: ${allowed}`, async (t) => {
     const accepted: string[] = [];

@@ -30,13 +30,14 @@ test('findReasonToWait names a published root of any format until it expires', a
   const expiryMs = lastExpiryMs(bundle.x509Authorities);
   for (const format of ['pem', 'spiffe', 'jwks'] as const) {
     const text = formatBundle(bundle, format);
-    assert.match(await decide(expiryMs - 1, 503, '', text), /sigil\/sigil-bundle holds one/);
+    assert.match(await decide(expiryMs - 1, '', 503, text), /sigil\/sigil-bundle holds one/);
     assert.equal(await decide(expiryMs, text), 'start');
   }
 });
 
-test('findReasonToWait waits while no cluster answers, and warns of any other unreadable copy', async () => {
-  assert.match(await decide(0, 503, 503), /cannot see whether one is published/);
+test('findReasonToWait waits while the first cluster does not answer, and warns of any other unreadable copy', async () => {
+  for (const status of [401, 503])
+    assert.match(await decide(0, status, 404), /cannot see whether one is published/);
   const results = [
     await decide(0),
     await decide(0, 404, ''),

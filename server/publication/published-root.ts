@@ -20,7 +20,7 @@ export function lastExpiryMs(roots: readonly { readonly der: Uint8Array }[]): nu
 }
 
 /**
- * Returns why a server without a root must not create one: a valid root is published, or no cluster answers.
+ * Returns why a server without a root must not create one: a valid root is published, or the first cluster does not answer.
  * `onUnreadable` gets the errors of the copies that it goes on without.
  */
 export async function findReasonToWait(
@@ -36,12 +36,12 @@ export async function findReasonToWait(
         return `the server has no valid root, but the ConfigMap ${copy.namespace}/${copy.name} holds one that agents trust until ${new Date(untilMs).toISOString()}`;
     } catch (error) {
       at.signal.throwIfAborted();
-      if (!(error instanceof KubeApiError && error.status === 404)) errors.push(error);
+      const status = error instanceof KubeApiError ? error.status : undefined;
+      if (copy === copies[0] && (status === 401 || hasCode(error, 'UNAVAILABLE')))
+        return `the server has no valid root, and cannot see whether one is published: ${messageOf(error)}`;
+      if (status !== 404) errors.push(error);
     }
   }
-  const outages = errors.filter((error) => hasCode(error, 'UNAVAILABLE'));
-  if (outages.length > 0 && outages.length === copies.length)
-    return `the server has no valid root, and cannot see whether one is published: ${messageOf(outages[0])}`;
   errors.forEach(onUnreadable);
   return undefined;
 }

@@ -59,7 +59,8 @@ export class ClusterRegistrar {
   readonly #alarms: Readonly<Record<'lease' | 'entries' | 'statuses', Alarm>>;
   #isLeader = false;
   #isFailing = false;
-  #hasTriedToWrite = false;
+  #hasReconciled = false;
+  #hasFailedToWrite = false;
 
   constructor(options: ClusterRegistrarOptions) {
     const { settings, client, store, clock, metrics } = options;
@@ -112,9 +113,10 @@ export class ClusterRegistrar {
     return this.#isLeader;
   }
 
-  /** True once the stored entries have followed the whole cluster, or if they cannot. */
-  get hasCaughtUp(): boolean {
-    return this.#hasTriedToWrite || this.#isFailing || this.settings.isDryRun;
+  /** Whether the stored entries have followed the whole cluster since the start. */
+  get firstPass(): 'done' | 'running' | 'failing' {
+    if (this.#hasReconciled || this.settings.isDryRun) return 'done';
+    return this.#isFailing || this.#hasFailedToWrite ? 'failing' : 'running';
   }
 
   /** Each is called when a bundle or a federation relationship has changed. */
@@ -143,7 +145,7 @@ export class ClusterRegistrar {
         const isTrusted = this.#isLeader && this.view.isComplete;
         this.#reconciler.setTrusted(isTrusted);
         await this.#reconciler.pass(isLeader);
-        this.#hasTriedToWrite ||= isTrusted;
+        this.#hasReconciled ||= isTrusted;
       }),
       this.#repeat('statuses', reportMs, signal, async () => {
         await this.#reconciler.refresh();
@@ -253,7 +255,7 @@ export class ClusterRegistrar {
         if (signal.aborted) return;
         if (!isFailing) log.warn('Registrar failed to write; retrying', { name, error });
         isFailing = true;
-        this.#hasTriedToWrite = true;
+        this.#hasFailedToWrite = true;
       }
     }
   }

@@ -49,7 +49,7 @@ async function start(api: FakeSecrets, folder = temporaryFolder(), env = {}) {
     trustDomain: zetaTest,
     log: silentLogger,
     metrics: noMetrics,
-    onReplaced: (error) => replaced.push(error),
+    onFatal: (error) => replaced.push(error),
   });
   await writer.refresh();
   return { store, writer, connection, clock, folder, keysPath, putAside, replaced };
@@ -293,4 +293,23 @@ test('observations gain a gap after a crash or if they did not fit, but not afte
   assert.deepEqual(await kindsAfter(1, 'shutdown'), ['call 1', 'call 2']);
   assert.deepEqual(await kindsAfter(1, 'shutdown', 'crash', 'crash'), ['gap', 'call 1', 'call 2']);
   assert.deepEqual(await kindsAfter(550_000, 'shutdown'), ['gap', 'call 2']);
+});
+
+test('a server starts without its observations if their Secret is missing or damaged', async (t) => {
+  const { api, store, next } = await setUp(t);
+  await block(store, 'a');
+  api.create('sigil-state-traffic', { traffic: 'AAAA' });
+  assert.deepEqual(await blocked((await next()).store), ['a']);
+  api.objects.delete('sigil-state-traffic');
+  assert.deepEqual(await blocked((await next()).store), ['a']);
+});
+
+test('a volume whose state would leave no reserve stops the server, and the Secret stays empty', async (t) => {
+  const { store, folder } = await start(new FakeSecrets());
+  await store.journals.save(undefined, 'ca', Buffer.from(noise('ca', 750_000), 'hex'), 0);
+  await block(store, 'a');
+  await store.close();
+  const { api, next } = await setUp(t);
+  assert.match(String((await next(folder)).replaced[0]), /is full.*PostgreSQL/);
+  assert.equal(api.dataOf('sigil-state')['state'], undefined);
 });

@@ -28,7 +28,7 @@ import {
   type StateSource,
   type StoredState,
 } from './state-format.ts';
-import { packTraffic, trafficTables, type StoredTraffic } from './stored-traffic.ts';
+import { findTraffic, packTraffic, trafficTables } from './stored-traffic.ts';
 
 interface StateHost {
   readonly env: Environment;
@@ -73,7 +73,7 @@ export class StateSecrets {
   /** Ends the writes of every other server. Throws ReplacedError in a pod that Kubernetes has given up. */
   async claim(): Promise<readonly [state: SecretData, traffic: SecretData]> {
     await this.#checkOwnPod();
-    return [await this.#state.claim(), await this.#traffic.claim()];
+    return [await this.#state.claim(), await this.#traffic.claim().catch(() => ({}))];
   }
 
   /**
@@ -85,7 +85,7 @@ export class StateSecrets {
     const lock = lockForServer(this.#config.databasePath);
     try {
       if (how === 'claim') return this.#fill(...(await this.claim()));
-      return this.#fill(await this.#state.read(), await this.#traffic.read());
+      return this.#fill(await this.#state.read(), await this.#traffic.read().catch(() => ({})));
     } finally {
       lock.release();
     }
@@ -98,15 +98,22 @@ export class StateSecrets {
     const keys = keysPath && findFile(keysPath)?.toString();
     // A volume that vanishes under the server must not take the only other copy of the keys with it.
     if (keysPath !== undefined && keys === undefined)
-      throw new SpiffeError('STORAGE_UNAVAILABLE', `${keysPath} is missing: restart the server`);
+      throw new SpiffeError(
+        'STORAGE_UNAVAILABLE',
+        `${keysPath} is missing: restart the server, or put that file back`,
+      );
     const state = pack({ schema: schemaVersion, keys, tables } satisfies StoredState);
     checkSpace(this.label, kind, this.stateBytes, state.length);
-    const derived = pack(derivedTables);
+    // The entries give way first, because any namespace can add to them.
+    const derived = [derivedTables, { agents: derivedTables['agents'] }]
+      .values()
+      .map(pack)
+      .find(({ length }) => state.length + length <= maxSecretBytes);
     const source = { folder: folderIdOf(this.#config), revision: readRevision(connection) };
     await this.#state.write({
       state,
       source: pack(source satisfies StateSource),
-      derived: state.length + derived.length <= maxSecretBytes ? derived : undefined,
+      derived,
     });
     this.#written = state;
   }
@@ -124,13 +131,14 @@ export class StateSecrets {
   }
 
   #fill({ state, source, derived, holder }: SecretData, { traffic }: SecretData) {
+    this.#written = state;
     if (state === undefined) return undefined;
     const from = unpack(this.label, source ?? Buffer.of()) as StateSource;
     if (isSourceOf(this.#config, from)) return undefined;
     const nowMs = Math.floor(this.#host.clock.now());
     const stored = unpack(this.label, state) as StoredState;
     const more = derived === undefined ? [] : [unpack(this.label, derived) as Tables];
-    const observed = traffic && (unpack(this.#traffic.label, traffic) as StoredTraffic);
+    const observed = findTraffic(traffic);
     if (observed?.schema === stored.schema)
       more.push(...trafficTables(observed, holder?.toString() ?? '', nowMs));
     const by = { codeVersion: this.#host.version, nowMs };

@@ -17,7 +17,8 @@ interface StateWriterOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics: Metrics;
-  readonly onReplaced: (error: Error) => void;
+  /** Called if the server was replaced, or if its state is too large to begin with. */
+  readonly onFatal: (error: Error) => void;
 }
 
 /** Decides when a running server writes its Secrets: essential rows before each commit, and the rest now and then. */
@@ -81,7 +82,8 @@ export class StateWriter {
         const revision = readRevision(connection);
         const isBehind = revision !== this.#saved.revision && isDue(this.#saved.atMs, derivedMs);
         // An empty server leaves the Secret empty, so that it never replaces the data of a volume.
-        if (revision > 0 && (!isIntact || isBehind)) await this.#save('removal');
+        if (revision > 0 && (!isIntact || isBehind))
+          await this.#save(secrets.stateBytes === 0 ? 'growth' : 'removal');
         if (this.#failure !== undefined) log.info('The state Secret can be written again');
         this.#failure = undefined;
         this.#writable.set(1);
@@ -108,8 +110,9 @@ export class StateWriter {
   }
 
   #noteFailure(error: unknown): void {
-    const { log, onReplaced } = this.#options;
-    if (error instanceof ReplacedError) onReplaced(error);
+    const { log, onFatal, secrets } = this.#options;
+    const isTooLarge = secrets.stateBytes === 0 && hasCode(error, 'RESOURCE_EXHAUSTED');
+    if (error instanceof ReplacedError || (isTooLarge && error instanceof Error)) onFatal(error);
     else if (this.#failure === undefined)
       log.error('Failed to write the state Secret; changes are refused until it works', { error });
     this.#failure = messageOf(error);

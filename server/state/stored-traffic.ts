@@ -4,9 +4,9 @@ import type { Connection } from '../datastore/sqlite/connection.ts';
 import { schemaVersion } from '../datastore/sqlite/migrations.ts';
 import { readColumns, type Tables } from '../datastore/sqlite/table-rows.ts';
 import { everyNode, keyOf, type Fact } from '../mesh/observations/fact.ts';
-import { maxSecretBytes, pack } from './state-format.ts';
+import { maxSecretBytes, pack, unpack } from './state-format.ts';
 
-export interface StoredTraffic {
+interface StoredTraffic {
   readonly schema: number;
   readonly tables: Tables;
   /** The time from which observations may be missing. */
@@ -32,6 +32,15 @@ export function packTraffic(connection: Connection, nowMs: number, closedBy?: st
       closedBy: isWhole ? closedBy : undefined,
     } satisfies StoredTraffic);
     if (packed.length <= maxSecretBytes) return packed;
+  }
+}
+
+/** Returns undefined for a missing or damaged value. The server then observes from the beginning, and its reports say so. */
+export function findTraffic(packed: Buffer = Buffer.of()): StoredTraffic | undefined {
+  try {
+    return unpack('the traffic', packed) as StoredTraffic;
+  } catch {
+    return undefined;
   }
 }
 

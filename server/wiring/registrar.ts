@@ -56,7 +56,10 @@ export function startRegistrar(
     async catchUp() {
       start();
       context.waitingFor?.('the registrar reads its clusters');
-      while (!registrars.every((one) => one.hasCaughtUp)) await clock.sleep(100, context.ending);
+      const giveUpMs = clock.monotonic() + failingForMs;
+      const isAwaited = ({ firstPass }: ClusterRegistrar) =>
+        firstPass === 'running' || (firstPass === 'failing' && clock.monotonic() < giveUpMs);
+      while (registrars.some(isAwaited)) await clock.sleep(100, context.ending);
     },
   };
 }
@@ -110,3 +113,5 @@ function createRegistrars(
 const pageWithinMs = 30_000;
 /** A hung database must not delay shutdown. */
 const stopWithinMs = 2_000;
+/** One unreachable cluster must not keep the server from the agents of the others. */
+const failingForMs = 30_000;

@@ -21,9 +21,9 @@ export async function openState(
 
   let writer = undefined as StateWriter | undefined;
   const onSqliteOpen = (connection: Connection) => {
-    const onReplaced = (error: Error) => context.fail?.(error);
+    const onFatal = (error: Error) => context.fail?.(error);
     const { trustDomain } = config;
-    writer = new StateWriter({ ...context, secrets, connection, trustDomain, log, onReplaced });
+    writer = new StateWriter({ ...context, secrets, connection, trustDomain, log, onFatal });
   };
   const openDatastore: typeof plugins.openDatastore = (host) =>
     plugins.openDatastore({ ...host, onSqliteOpen });

@@ -15,7 +15,7 @@ import { dependencyFindings } from '../../mesh/report/namespace-findings.ts';
 import { podMessages } from '../../mesh/report/pod-messages.ts';
 import { seenBetween } from '../../mesh/report/seen-between.ts';
 import { pagesOf } from '../pages-of.ts';
-import { checkNamespaceExists, chooseMesh, isUnknownNamespace } from './choose-mesh.ts';
+import { checkNamespaceExists, chooseMesh, isUnknownNamespace, meshNamed } from './choose-mesh.ts';
 
 /** Serves the operator methods of `sigil.server.v1.Mesh`. */
 export function meshOperatorMethods(meshes: readonly ClusterMesh[]): readonly ServedMethod[] {
@@ -64,7 +64,9 @@ export function meshOperatorMethods(meshes: readonly ClusterMesh[]): readonly Se
       return { findings: await checkNamespace(mesh, namespace, signal) };
     }),
     serveUnary(meshService.CheckCluster, async ({ cluster }) => {
-      const mesh = await chooseMesh(meshes, cluster);
+      const mesh = meshNamed(meshes, cluster);
+      const { state, error } = await mesh.updater.update();
+      if (state !== 'current' && error !== undefined) throw error;
       const nodes = new Set(mesh.objects.pods.values().map(({ node }) => node));
       return {
         connected_nodes: [...nodes].filter((node) => isReporting(mesh, node, mesh.clock.now())),

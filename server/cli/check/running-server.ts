@@ -12,15 +12,18 @@ import { listAllAgents } from '../shared/list-all.ts';
 import { agentFindings } from './agent-findings.ts';
 import { healthFindings, type HealthDetails } from './health-findings.ts';
 
-const { warning } = findingsAbout('The running server');
+const { warning, missing } = findingsAbout('The running server');
 
 /** Checks the health of the server in this pod, and whether the agents of its namespace reach it. */
 export async function checkRunningServer(
   config: ServerConfig,
   host: CheckHost,
 ): Promise<Finding[]> {
+  // The check may run before the server, but one that runs must answer.
   const unseen = (what: string, fix: string) => (error: unknown) => [
-    warning(what, `not checked: ${messageOf(error)}`, fix),
+    error instanceof Error && error.name === 'AbortError'
+      ? missing(what, 'the server does not answer', "read the server's log")
+      : warning(what, `not checked: ${messageOf(error)}`, fix),
   ];
   const health = await readHealth(config).then(
     healthFindings,
@@ -54,6 +57,14 @@ async function checkAgents(config: ServerConfig, client: RpcClient, host: CheckH
   const path = `/api/v1/namespaces/${ownNamespace()}/pods`;
   const selector = { labelSelector: 'app.kubernetes.io/name=sigil-agent' };
   const pods = await Array.fromAsync(listAll(clientFor('', host), path, selector, host.signal));
+  if (pods.length === 0)
+    return [
+      warning(
+        'its agents',
+        'not checked: this namespace has no pod of sigil-agent',
+        'look at the events of its DaemonSet',
+      ),
+    ];
   const agents = await listAllAgents(client, {});
   const valuesOf = (some: typeof agents, prefix: string) =>
     new Set(
@@ -65,9 +76,14 @@ async function checkAgents(config: ServerConfig, client: RpcClient, host: CheckH
   const own = agents.filter(({ selectors }) => selectors.some(({ value }) => uids.has(value)));
   const [cluster] = valuesOf(own, 'cluster:');
   const hasMesh = config.registration.some(({ name, mesh }) => name === cluster && mesh);
-  const mesh = hasMesh
-    ? await client.call(meshService.CheckCluster, { cluster: cluster ?? '' })
-    : undefined;
+  let mesh;
+  try {
+    if (hasMesh) mesh = await client.call(meshService.CheckCluster, { cluster: cluster ?? '' });
+  } catch (error) {
+    const fix =
+      'grant the missing rights, or wait for the API server; until then sidecars get no updates';
+    return [missing('a current view of the cluster', messageOf(error), fix)];
+  }
   const nowMs = host.clock.now();
   const valid = agents.filter((one) => one.x509svid_expires_at * 1000 > nowMs);
   const known = {

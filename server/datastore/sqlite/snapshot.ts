@@ -62,7 +62,10 @@ export function trackWrites(
     bundles: [ofBundle('growth'), ofBundle('upkeep')],
     ca_journals: [`'keys'`, `'keys'`],
     blocks: [`'denial'`, `'denial'`],
-    agents: [`'growth'`, `iif(NEW.serial_number = '', 'denial', 'upkeep')`],
+    agents: [
+      `iif(NEW.can_reattest, 'upkeep', 'growth')`,
+      `iif(NEW.serial_number = '', 'denial', 'upkeep')`,
+    ],
     entries: [`'growth'`, `'growth'`],
     enrollment_uses: [`'upkeep'`, `'upkeep'`],
   };

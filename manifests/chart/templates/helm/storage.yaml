@@ -7,7 +7,7 @@
 {{- $isPostgres := not (empty .Values.postgres.secret) }}
 
 {{- /* After an uninstall, only the volume and the Secret are left to tell. */}}
-{{- $wasPostgres := $isPostgres }}{{ $hadSecret := and $isFilled (not $isPostgres) }}
+{{- $wasPostgres := and $isPostgres (not $isFilled) }}{{ $hadSecret := $isFilled }}
 {{- if $config }}
 {{- $wasPostgres = eq (dig "data" "DATABASE_TYPE" "" (lookup "v1" "ConfigMap" $namespace "sigil-settings")) "postgres" }}
 {{- $hadSecret = contains "state_secret {" $config }}
