@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Clock } from '../../../common/clock/clock.ts';
 import type { ObservationStore, ObservationUpdate } from '../../datastore/observation-store.ts';
 import { Groups } from '../../cluster/groups.ts';
@@ -113,6 +114,8 @@ export class ObservationMirror {
       clock.now() - (this.#rows.get(key)?.lastMs ?? 0) < maxDelayMs;
     const due = [...this.#pending.values()].filter((one) => what === 'all' || !canWait(one));
     for (let start = 0; start < due.length; start += pageSize) {
+      // SQLite answers without yielding, and a change of a policy must not wait for all pages.
+      if (start > 0) await nextTurn();
       const page = due
         .slice(start, start + pageSize)
         .flatMap(({ key }) => this.#pending.get(key) ?? []);
@@ -142,6 +145,7 @@ export class ObservationMirror {
         this.#charge(fact);
       }
       isMore = rows.length === pageSize;
+      if (isMore) await nextTurn();
     }
   }
 }
