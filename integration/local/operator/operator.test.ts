@@ -69,7 +69,11 @@ test('expressions in pages and alert rules use metric names that the programs ex
   const metrics = named.filter((name) => /^spire_(?!\w+_rpc_)/.test(name) || short.has(name));
   assert.ok(metrics.length > 8, metrics.join(' '));
   const unknown = metrics.filter((name) => !shown.has(name.replace(/_(bucket|sum|count)$/, '')));
-  assert.deepEqual(unknown, []);
+  // Only a server with a state Secret has these. The drills scrape both.
+  assert.deepEqual(unknown, [
+    'spire_server_state_secret_writable',
+    'spire_server_state_secret_used_ratio',
+  ]);
 });
 
 interface Stream {
