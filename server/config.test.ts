@@ -57,7 +57,10 @@ test('server_full.conf is valid, including its plugins, and shows the real defau
   const uncommented = readFileSync(path, 'utf8')
     // Remove blocks that are mutually exclusive or off by default.
     .replace(/^ {4}federation \{[^]*?^ {4}\}$/m, '')
-    .replace(/^ {4}# (token_pepper|fleet|registration|state_secret|tls_config) \{[^]*?^ {4}# \}$/gm, '')
+    .replace(
+      /^ {4}# (token_pepper|fleet|registration|state_secret|tls_config) \{[^]*?^ {4}# \}$/gm,
+      '',
+    )
     .replace(/^ {4}# UpstreamAuthority [^]*?^ {4}# \}$/gm, '')
     .split('\n')
     // Only lines that show a default: `# key = value`, blocks, and what is inside them.
