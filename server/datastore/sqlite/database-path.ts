@@ -1,4 +1,4 @@
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, realpathSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { unescape } from 'node:querystring';
 
@@ -21,7 +21,7 @@ export function locateDatabase(text: string): DatabaseLocation {
   const decoded = unescape(name);
   if (!text.startsWith('file:') && text !== decoded && isStored(text)) {
     const warning = `a database has the literal name ${JSON.stringify(text)} and stays in use; SPIRE would open ${JSON.stringify(decoded)}`;
-    return { path: resolve(text), options: new URLSearchParams(), warnings: [warning] };
+    return { path: absolute(text), options: new URLSearchParams(), warnings: [warning] };
   }
   const given = [...new URLSearchParams(query)];
   const options = new URLSearchParams(given.filter(([key]) => sqliteOptions.includes(key)));
@@ -29,9 +29,10 @@ export function locateDatabase(text: string): DatabaseLocation {
     .filter(([key]) => !options.has(key))
     .map(([key]) => `the option ${JSON.stringify(key)} has no effect`);
   // SPIRE reads a plain path as a URI too. For a new file, "%" and "#" are ordinary characters.
-  const file = scheme !== undefined || isStored(decoded) ? decoded : text.replace(/\?.*/s, '');
+  const plain = text.replace(/\?.*/s, '');
+  const file = scheme !== undefined || (!isStored(plain) && isStored(decoded)) ? decoded : plain;
   const isInMemory = file === '' || file === ':memory:' || options.get('mode') === 'memory';
-  return { path: isInMemory ? undefined : resolve(file), options, warnings };
+  return { path: isInMemory ? undefined : absolute(file), options, warnings };
 }
 
 /** Returns the file of a SQLite connection string, or undefined for an in-memory database. */
@@ -58,6 +59,11 @@ export function followTakeover(connectionString: string): string {
   if (named === undefined) return connectionString;
   const beside = besideSpirePathOf(named);
   return existsSync(beside) || existsSync(restoringPathOf(beside)) ? beside : connectionString;
+}
+
+/** SQLite follows a symbolic link before it applies `..`, and `resolve` does not. */
+function absolute(path: string): string {
+  return path.includes('..') && existsSync(path) ? realpathSync.native(path) : resolve(path);
 }
 
 function isStored(path: string): boolean {
