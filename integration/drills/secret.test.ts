@@ -134,6 +134,15 @@ suite('a server that keeps its state in a Secret', { skip, timeout: 2_400_000 },
     await drill.assertSameState();
   });
 
+  test('the installation moves back to a volume, and to the Secret again', async (t) => {
+    await isMoved(t);
+    const [back] = readPage('docs/storage.md').commandsOf('From the Secret to a volume');
+    for (const steps of [back, move]) {
+      await drill.underTraffic(t, () => drill.sh(steps));
+      await drill.assertSameState();
+    }
+  });
+
   test('the installation moves from the Secret to PostgreSQL and keeps its state', async (t) => {
     await isMoved(t);
     await drill.underTraffic(t, () => drill.moveToPostgres());
