@@ -1,5 +1,13 @@
 import assert from 'node:assert/strict';
-import { readdirSync, renameSync, statSync } from 'node:fs';
+import {
+  mkdirSync,
+  readdirSync,
+  realpathSync,
+  renameSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { relative } from 'node:path';
 import test from 'node:test';
 import { temporaryFolder } from '../../../testkit/temporary-folder.ts';
@@ -47,6 +55,24 @@ test('a database with options in its file name stays in use, with a warning', as
   await open(text).close();
   assert.ok(!readdirSync(folder).includes('db'));
   assert.match(locateDatabase(text).warnings.join(), /literal name/);
+});
+
+test('a database that is named through a symbolic link and ".." stays in use', async () => {
+  const folder = realpathSync(temporaryFolder());
+  mkdirSync(`${folder}/releases/1`, { recursive: true });
+  symlinkSync('releases/1', `${folder}/cur`);
+  await open(`${folder}/releases/z.db`).close();
+  assert.equal(databasePathOf(`${folder}/cur/../z.db`), `${folder}/releases/z.db`);
+});
+
+test('a database with "#" in its name stays in use beside a file named like its start', async () => {
+  const folder = temporaryFolder();
+  const text = `${folder}/e#1.db?x=1`;
+  await open(text).close();
+  writeFileSync(`${folder}/e`, 'another file');
+  assert.equal(databasePathOf(text), `${folder}/e#1.db`);
+  renameSync(`${folder}/e#1.db`, text);
+  assert.equal(databasePathOf(text), text);
 });
 
 test('mode=rw creates no database', () => {
