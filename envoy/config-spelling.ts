@@ -19,6 +19,10 @@ const tls = 'envoy.extensions.transport_sockets.tls.v3';
 /** The enum fields that rules read. */
 const enums = new Map([
   ['api_type', 'envoy.config.core.v3.ApiConfigSource.ApiType'],
+  [
+    'forward_client_cert_details',
+    'envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager.ForwardClientCertDetails',
+  ],
   ['san_type', `${tls}.SubjectAltNameMatcher.SanType`],
   ['trust_chain_verification', `${tls}.CertificateValidationContext.TrustChainVerification`],
 ]);

@@ -1,4 +1,5 @@
 import type { SanMatcher } from './lint-model.ts';
+import { shapesOf } from './lint-regex-shapes.ts';
 
 /** Returns true if a URI matcher leaves the trust domain open, ignores case, or stops inside a name. */
 export function isLoose({ sanType, kind, value, ignoresCase }: SanMatcher): boolean {
@@ -7,7 +8,7 @@ export function isLoose({ sanType, kind, value, ignoresCase }: SanMatcher): bool
     case 'exact':
       return ignoresCase;
     case 'safe_regex':
-      return /\(\?[a-zU]*i/.test(value) || !alternativesOf(value).every(isNarrow);
+      return /\(\?[a-zU]*i/.test(value) || (shapesOf(value) ?? []).some(isOpen);
     case 'prefix':
       return (
         !/^spiffe:\/\/[^/]+\/(.*\/)?$/.test(value) || (ignoresCase && value.split('/').length > 4)
@@ -17,26 +18,19 @@ export function isLoose({ sanType, kind, value, ignoresCase }: SanMatcher): bool
   }
 }
 
-/** Splits a regular expression at each `|` outside of groups and classes. */
-function alternativesOf(regex: string): string[] {
-  const alternatives = [''];
-  let depth = 0;
-  for (const [token] of regex.matchAll(/\\.|\[(?:\\.|[^\]\\])*\]|./gs)) {
-    if (token === '(') depth += 1;
-    if (token === ')') depth -= 1;
-    if (token === '|' && depth === 0) alternatives.push('');
-    else alternatives.push((alternatives.pop() ?? '') + token);
-  }
-  return alternatives;
+/** Returns the warning for a regular expression that is doubtful, but not known to be loose. */
+export function doubtAbout(matcher: SanMatcher): string | undefined {
+  if (matcher.sanType !== 'URI' || matcher.kind !== 'safe_regex' || isLoose(matcher))
+    return undefined;
+  const shapes = shapesOf(matcher.value);
+  if (shapes === undefined)
+    return 'this regular expression was not checked, because it is unbalanced or has too many choices';
+  return shapes.some((shape) => /^spiffe:\/\/[^/]*\?/.test(shape))
+    ? 'an unescaped dot in the trust domain matches any character: write [.]'
+    : undefined;
 }
 
-/** The trust domain must be written out, or be a choice of such names. */
-function isNarrow(alternative: string): boolean {
-  const plain = alternative
-    .replace(/\\\.|\[\.\]|\\-/g, '-')
-    .replaceAll('\\/', '/')
-    .replaceAll('(?:', '(');
-  const namesDomain =
-    /^\^?spiffe:\/\/([\w-]\.?|\([\w.|-]+\)\.?)+(\/(?![?*{])|\(\/\.[*+]\)\??\$?$)/.test(plain);
-  return namesDomain && !/[a-z0-9]\.[*+]\$?$/i.test(plain);
+/** Returns true if a wildcard is in the trust domain, or continues a name in the path. */
+function isOpen(shape: string): boolean {
+  return !/^spiffe:\/\/([\w.#%-]\??)+(\/|$)/.test(shape) || /[a-z0-9][?#%+]*\*/i.test(shape);
 }

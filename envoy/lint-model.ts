@@ -64,6 +64,26 @@ export function validationSettings(context: TlsContext, field: string): ConfigNo
   return context.validations.flatMap((one) => one.get(field)?.items() ?? []);
 }
 
+/** Returns true for the bundle ALL. The agent's configuration can turn any other into plain roots. */
+export function usesSpiffeValidator(context: TlsContext): boolean {
+  return context.bundles.some(
+    (slot) => sourceOf(slot) !== undefined && slot.get('name')?.text() === 'ALL',
+  );
+}
+
+/** Returns the settings that accept a certificate which fails verification. */
+export function untrustedSettings(context: TlsContext): ConfigNode[] {
+  return validationSettings(context, 'trust_chain_verification').filter(
+    (node) => node.text() !== 'VERIFY_TRUST_CHAIN',
+  );
+}
+
+/** Returns the setting that puts the SNI in the place of the SAN matchers, if it is on. */
+export function sniSettings(context: TlsContext): ConfigNode[] {
+  const node = context.node.get('auto_sni_san_validation');
+  return node?.text() === 'true' ? [node] : [];
+}
+
 /** Returns a context's SAN matchers. Envoy ignores the untyped ones if there are typed ones. */
 export function sanMatchers(context: TlsContext): readonly SanMatcher[] {
   const typed = validationSettings(context, 'match_typed_subject_alt_names');

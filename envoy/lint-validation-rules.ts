@@ -1,17 +1,24 @@
 import type { Rule } from './lint-rule.ts';
-import { mapsBelow } from './config-tree.ts';
 import { isLoose } from './lint-loose-matcher.ts';
-import { sanMatchers, sourceOf, validationSettings, type TlsContext } from './lint-model.ts';
+import {
+  sanMatchers,
+  sniSettings,
+  sourceOf,
+  untrustedSettings,
+  usesSpiffeValidator,
+  validationSettings,
+  type TlsContext,
+} from './lint-model.ts';
 
 /** Rules about which peers an Envoy accepts. */
 export const validationRules: readonly Rule[] = [
   {
     rule: 'validation-missing',
-    risk: 'the peer is not verified at all: anybody can connect, or answer',
+    risk: 'the peer is not verified at all: anybody can connect, or answer; with SAN matchers but no CA, Envoy refuses the context',
     fix: 'add a combined_validation_context with SAN matchers and the bundle over SDS',
     find: (config) =>
       config.contexts
-        .filter((one) => one.bundles.length === 0 && one.validations.length === 0)
+        .filter((one) => one.bundles.length === 0 && !hasTrustAnchor(one))
         .map((one) => one.common),
   },
   {
@@ -61,9 +68,7 @@ export const validationRules: readonly Rule[] = [
     risk: 'with a plain trusted_ca bundle, a certificate that fails verification is accepted, even a self-signed one',
     fix: 'remove trust_chain_verification',
     find: (config) =>
-      config.contexts
-        .flatMap((one) => validationSettings(one, 'trust_chain_verification'))
-        .filter((node) => node.text() !== 'VERIFY_TRUST_CHAIN'),
+      config.contexts.filter((one) => !usesSpiffeValidator(one)).flatMap(untrustedSettings),
   },
   {
     rule: 'expired-accepted',
@@ -77,15 +82,9 @@ export const validationRules: readonly Rule[] = [
   {
     rule: 'san-matcher-overridden',
     risk: 'a host name can take the place of the SAN matchers: any identity with that DNS name is accepted',
-    fix: 'remove auto_sni_san_validation and auto_san_validation',
+    fix: 'remove auto_sni_san_validation',
     find: (config) =>
-      config.contexts
-        .filter((one) => one.direction === 'upstream')
-        .flatMap((one) => [
-          one.node.get('auto_sni_san_validation'),
-          ...mapsBelow(one.owner).map((map) => map.get('auto_san_validation')),
-        ])
-        .flatMap((node) => (node?.text() === 'true' ? [node] : [])),
+      config.contexts.filter((one) => !usesSpiffeValidator(one)).flatMap(sniSettings),
   },
   {
     rule: 'rootca-beside-spiffe-validator',
@@ -114,6 +113,12 @@ export const validationRules: readonly Rule[] = [
         .map((one) => one.node.get('require_client_certificate') ?? one.common),
   },
 ];
+
+/** Returns true if a validation context has something to verify a certificate against. */
+function hasTrustAnchor(context: TlsContext): boolean {
+  const fields = ['trusted_ca', 'custom_validator_config'];
+  return isPinned(context) || fields.some((field) => validationSettings(context, field).length > 0);
+}
 
 /** Returns true if only listed certificates pass. The SPIFFE validator, which the agent sends, ignores such a list. */
 function isPinned(context: TlsContext): boolean {

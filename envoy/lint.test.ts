@@ -256,6 +256,109 @@ test('lintEnvoyConfig warns of a filter chain without TLS beside a checked one',
   assert.match(lintEnvoyConfig(text).warnings[0]?.message ?? '', /use no TLS/);
 });
 
+/** Checks the rules of the findings, and that there is exactly the given warning. */
+function assertReport(text: string, rules: readonly string[], warning = /^$/): void {
+  const { findings, warnings } = lintEnvoyConfig(text);
+  assert.deepEqual(
+    findings.map(({ rule }) => rule),
+    rules,
+  );
+  assert.match(warnings.map(({ message }) => message).join(), warning);
+  assert.ok(warnings.length <= 1);
+}
+
+const federation = read('samples/federation.yaml');
+const socketOf = (config: Bootstrap) =>
+  config.static_resources.listeners[0]!.filter_chains[0]!.transport_socket;
+
+test('lintEnvoyConfig warns of a plaintext socket in any spelling', () => {
+  const type_url = 'type.googleapis.com/envoy.extensions.transport_sockets.raw_buffer.v3.RawBuffer';
+  for (const typed_config of [
+    undefined,
+    { '@type': type_url },
+    { '@type': 'type.googleapis.com/xds.type.v3.TypedStruct', type_url },
+  ]) {
+    const chain = JSON.stringify({
+      transport_socket: { name: 'envoy.transport_sockets.raw_buffer', typed_config },
+    });
+    assertReport(federation.replace('filter_chains:', `$&\n        - ${chain}`), [], /use no TLS/);
+  }
+});
+
+test('lintEnvoyConfig warns of a cluster that falls back to plaintext', () => {
+  const transport_socket = socketOf(parse(federation) as Bootstrap);
+  const withCluster = (match?: object, rest?: object) => {
+    const cluster = {
+      name: 'db',
+      transport_socket_matches: [{ match, transport_socket }],
+      ...rest,
+    };
+    return federation.replace('clusters:', `$&\n    - ${JSON.stringify(cluster)}`);
+  };
+  assertReport(withCluster({ tls: true }), [], /fit none of/);
+  assertReport(withCluster({}, { transport_socket_matcher: {} }), [], /fit none of/);
+  assertReport(withCluster({ tls: true }, { transport_socket }), []);
+  assertReport(withCluster({}), []);
+  assertReport(withCluster(), []);
+});
+
+test('lintEnvoyConfig only warns of settings that the bundle ALL makes harmless', () => {
+  for (const rule of ['untrusted-accepted', 'san-matcher-overridden']) {
+    assertReport(
+      read(`testdata/${rule}.yaml`).replace('name: ROOTCA', 'name: ALL'),
+      [],
+      /SPIFFE validator ignores/,
+    );
+  }
+});
+
+test("lintEnvoyConfig warns of a listener that passes on a client's x-forwarded-client-cert", () => {
+  for (const mode of ['FORWARD_ONLY', 'always_forward_only', '1', '4']) {
+    assertReport(federation.replace('SANITIZE_SET', mode), [], /can forge/);
+  }
+});
+
+const loose = ['san-matcher-loose'];
+const regexes: readonly (readonly [string, string[], RegExp?])[] = [
+  ['example\\.org/web(.*)', loose],
+  ['example\\.org/(web.*)', loose],
+  ['example\\.org/web[^/]*', loose],
+  ['example\\.org/(web|api)/?.+', loose],
+  ['example\\.org/web|.*', loose],
+  ['(example\\.org/web|.*)', loose],
+  ['[a-z]{1,63}\\.org/web', loose],
+  ['.*', loose],
+  ['(staging\\.)?example\\.org/web', []],
+  ['example\\.org(/web|/api)', []],
+  ['(example\\.org/web|partner\\.example/buyer)', []],
+  ['(prod|dev)[12]\\.example\\.org/web', []],
+  ['example[.]org/ns/[^/]+/sa/web[0-9]+$', []],
+  ['example\\.org/web(?:/[^/]+)*', []],
+  ['example\\.org(/.*)?', []],
+  ['example.org/web', [], /unescaped dot/],
+  [`a/${'(a|b)'.repeat(40)}`, [], /not checked/],
+  ['a/(b', [], /not checked/],
+];
+
+for (const [regex, rules, warning] of regexes) {
+  test(`lintEnvoyConfig judges the regex spiffe://${regex.slice(0, 50)}`, () => {
+    const matcher = () => `safe_regex: { regex: 'spiffe://${regex}' }`;
+    assertReport(federation.replace(/exact: '.*'/, matcher), rules, warning);
+  });
+}
+
+test('lintEnvoyConfig reports SAN matchers without anything to trust', () => {
+  const withValidation = (extra: string) =>
+    federation.replace(
+      /combined_validation_context:.*\*sds/s,
+      `validation_context: { match_subject_alt_names: { exact: 'spiffe://example.org/web' }, ${extra} }`,
+    );
+  assertReport(withValidation(''), ['validation-missing']);
+  assertReport(withValidation('verify_certificate_hash: ab'), []);
+  assertReport(withValidation('trusted_ca: { filename: ca.pem }'), [], /not checked/);
+  assertReport(withValidation('custom_validator_config: { name: own }'), [], /not checked/);
+});
+
 test('lintEnvoyConfig rejects a field that is given in two spellings', () => {
   assert.throws(
     () => lintEnvoyConfig('static_resources: {}\nstaticResources: {}'),

@@ -1,6 +1,6 @@
 import { checkIsEnvoyConfig } from './config-kind.ts';
 import { parseConfigTree, type ConfigNode } from './config-tree.ts';
-import { warnOfBlindSpots } from './lint-blind-spots.ts';
+import { warnOfBlindSpots, warnOfDoubts } from './lint-blind-spots.ts';
 import { readEnvoyConfig } from './lint-model.ts';
 import type { Finding, LintOptions, Rule } from './lint-rule.ts';
 import { nameRules } from './lint-name-rules.ts';
@@ -9,7 +9,7 @@ import { validationRules } from './lint-validation-rules.ts';
 
 export interface LintReport {
   readonly findings: readonly Finding[];
-  /** What could not be checked. */
+  /** What could not be checked, or is doubtful. */
   readonly warnings: readonly Warning[];
   readonly checked: { readonly tls_contexts: number };
 }
@@ -27,7 +27,10 @@ export function lintEnvoyConfig(text: string, options: LintOptions = {}): LintRe
   const warn = (node: ConfigNode, message: string) =>
     void warnings.push({ ...node.place, message });
   const config = readEnvoyConfig(root, { readFile: options.readFile, warn });
-  for (const context of config.contexts) warnOfBlindSpots(context, warn);
+  for (const context of config.contexts) {
+    warnOfBlindSpots(context, warn);
+    warnOfDoubts(context, warn);
+  }
   if (config.contexts.length === 0) warn(root, 'found no TLS context that uses the agent');
   const findings = lintRules
     .toSorted((a, b) => a.rule.localeCompare(b.rule))

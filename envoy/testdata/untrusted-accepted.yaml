@@ -45,9 +45,9 @@ static_resources:
                     trust_chain_verification: ACCEPT_UNTRUSTED
                     match_typed_subject_alt_names:
                       - { san_type: URI, matcher: { exact: 'spiffe://example.org/web' } }
-                      - { san_type: URI, matcher: { prefix: 'spiffe://partner.example/buyers/' } }
+                      - { san_type: URI, matcher: { prefix: 'spiffe://example.org/buyers/' } }
                   validation_context_sds_secret_config:
-                    name: ALL
+                    name: ROOTCA
                     sds_config: *sds
           filters:
             - name: envoy.filters.network.http_connection_manager

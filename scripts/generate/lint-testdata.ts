@@ -75,8 +75,8 @@ const defects: readonly (readonly [name: string, from: string | RegExp, to: stri
   ],
   [
     'untrusted-accepted',
-    validation,
-    `${validation}\n${' '.repeat(20)}trust_chain_verification: ACCEPT_UNTRUSTED`,
+    /default_validation_context:(.*)partner\.example(.*)name: ALL/s,
+    `${validation}\n${' '.repeat(20)}trust_chain_verification: ACCEPT_UNTRUSTED$1example.org$2name: ROOTCA`,
   ],
   [
     'expired-accepted',
@@ -111,7 +111,7 @@ const defects: readonly (readonly [name: string, from: string | RegExp, to: stri
 ];
 
 for (const [name, from, to] of defects) {
-  const text = sample.replace(from, () => to);
+  const text = sample.replace(from, to);
   if (text === sample) throw new Error(`the sample has nothing to break for ${name}`);
   const lines = text.split('\n').slice(2);
   const header = `# Made by scripts/generate/lint-testdata.ts. Fault: ${name}\n`;

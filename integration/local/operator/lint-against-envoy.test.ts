@@ -46,7 +46,7 @@ const peers = {
   expired: await issue(rightId, { fault: 'expired' }),
   wrong: await issue(`${rightId}-2`, { dnsNames: ['host.test'] }),
   capital: await issue(`${partner}/Buyer`),
-  right: await issue(rightId),
+  right: await issue(rightId, { dnsNames: ['host.test'] }),
 };
 
 /** The differences from a safe configuration. */
@@ -54,6 +54,9 @@ interface Change {
   readonly plainRoots?: boolean;
   readonly upstream?: boolean;
   readonly inFiles?: boolean;
+  readonly bundle?: string;
+  /** Sets the cluster's auto_san_validation, which only the HTTP router applies. */
+  readonly byHost?: boolean;
   readonly tls?: object;
   readonly trust?: object;
   readonly validation?: object;
@@ -68,6 +71,7 @@ const exact = sans({ exact: rightId });
 const untrusted = { ...exact, trust_chain_verification: 'ACCEPT_UNTRUSTED' };
 const pin = { verify_certificate_hash: [new X509Certificate(peers.right.cert).fingerprint256] };
 const optional = { require_client_certificate: false };
+const bySni = { sni: 'host.test', auto_sni_san_validation: true };
 const extension = (name: string) => ({ '@type': `type.googleapis.com/envoy.extensions.${name}` });
 
 /** A name, the change, and for an unsafe one its finding and a wrong peer that gets in. */
@@ -148,7 +152,7 @@ const cases: readonly (readonly [string, Change, string?, (keyof typeof peers)?]
   ['a regex with an open end', regex(`${rightId}.*`), 'san-matcher-loose', 'wrong'],
   [
     'validation by SNI',
-    { upstream: true, plainRoots: true, tls: { sni: 'host.test', auto_sni_san_validation: true } },
+    { upstream: true, plainRoots: true, tls: bySni },
     'san-matcher-overridden',
     'wrong',
   ],
@@ -167,6 +171,35 @@ for (const [seed, [name, change, rule, intruder]] of cases.entries()) {
   });
 }
 
+const ignored = /SPIFFE validator ignores/;
+for (const [name, change, warning] of [
+  ['ACCEPT_UNTRUSTED with ALL', { bundle: 'ALL', validation: untrusted }, ignored],
+  [
+    'ACCEPT_UNTRUSTED with ALL in a cluster',
+    { bundle: 'ALL', upstream: true, validation: untrusted },
+    ignored,
+  ],
+  ['validation by SNI with ALL', { bundle: 'ALL', upstream: true, tls: bySni }, ignored],
+  ['validation by Host with ALL', { bundle: 'ALL', upstream: true, byHost: true }, /DNS name/],
+  [
+    'validation by Host with plain roots',
+    { plainRoots: true, upstream: true, byHost: true },
+    /DNS name/,
+  ],
+] as const) {
+  test(`envoy lint only warns of ${name}, which admits only the right peer`, async () => {
+    const { admitted, rules, warnings, failure } = await judge(change, 0);
+    assert.deepEqual([failure, admitted, rules], [undefined, ['right'], []]);
+    assert.match(warnings[0]?.message ?? '', warning);
+  });
+}
+
+test('envoy lint reports matchers without a CA, with which Envoy does not start', async () => {
+  const { rules, failure } = await judge({ trust: { validation_context: exact } }, 0);
+  assert.match(failure ?? '', /without trusted CA/);
+  assert.deepEqual(rules, ['validation-missing']);
+});
+
 test('envoy lint reports a missing api_type, with which Envoy does not start', async () => {
   const { rules, failure } = await judge({ api: { api_type: undefined } }, 0);
   assert.deepEqual([failure !== undefined, rules], [true, ['sds-api-type-wrong']]);
@@ -175,7 +208,7 @@ test('envoy lint reports a missing api_type, with which Envoy does not start', a
 async function judge(change: Change, seed: number) {
   const [port, peerPort] = [await freePort(), await freePort()];
   const text = respell(bootstrapOf(change, port, peerPort), seed);
-  const { findings } = lintEnvoyConfig(text, { socketPath: agent.socketPath, readFile });
+  const { findings, warnings } = lintEnvoyConfig(text, { socketPath: agent.socketPath, readFile });
   const flags = ['-c', write('envoy.yaml', text), '--disable-hot-restart', '--concurrency', '1'];
   const envoy = workspace.start('envoy', [envoyBinary(), ...flags]);
   await eventually('Envoy starts or exits', async () =>
@@ -192,15 +225,14 @@ async function judge(change: Change, seed: number) {
   }
   const failure = envoy.exit ? envoy.output.slice(-600) : undefined;
   await envoy.stop('SIGKILL');
-  return { admitted, failure, rules: [...new Set(findings.map(({ rule }) => rule))] };
+  return { admitted, failure, warnings, rules: [...new Set(findings.map(({ rule }) => rule))] };
 }
 
 async function reaches(port: number, peerPort: number, peer: object): Promise<boolean> {
   const upstream = createServer(peer, (socket) =>
     socket
       .on('error', () => undefined)
-      .end('x')
-      .resume(),
+      .once('data', () => socket.end('HTTP/1.1 204 No Content\r\n\r\n')),
   );
   await once(upstream.listen(peerPort, '127.0.0.1'), 'listening');
   return echoes(connectTcp(port, '127.0.0.1')).finally(() => upstream.close());
@@ -209,10 +241,10 @@ async function reaches(port: number, peerPort: number, peer: object): Promise<bo
 function echoes(socket: Socket): Promise<boolean> {
   return new Promise<boolean>((resolve) => {
     socket
-      .on('data', () => resolve(true))
+      .on('data', (data) => resolve(/^(GET|HTTP\/1\.1 204) /.test(String(data))))
       .on('error', () => resolve(false))
       .on('close', () => resolve(false))
-      .write('x');
+      .write('GET / HTTP/1.1\r\nHost: host.test\r\n\r\n');
   }).finally(() => socket.destroy());
 }
 
@@ -229,22 +261,44 @@ function bootstrapOf(change: Change, port: number, peerPort: number) {
   const filter = change.upstream
     ? { ...extension('filters.network.tcp_proxy.v3.TcpProxy'), stat_prefix: 'out', cluster: 'peer' }
     : extension('filters.network.echo.v3.Echo');
+  const routes = [{ match: { prefix: '/' }, route: { cluster: 'peer' } }];
+  const router = {
+    ...extension('filters.network.http_connection_manager.v3.HttpConnectionManager'),
+    stat_prefix: 'out',
+    route_config: { virtual_hosts: [{ name: 'all', domains: ['*'], routes }] },
+    http_filters: [{ name: 'router', typed_config: extension('filters.http.router.v3.Router') }],
+  };
   const listener = {
     name: 'in',
     address: at(port),
     filter_chains: [
-      { ...(!change.upstream && tls), filters: [{ name: 'filter', typed_config: filter }] },
+      {
+        ...(!change.upstream && tls),
+        filters: [{ name: 'filter', typed_config: change.byHost ? router : filter }],
+      },
     ],
   };
-  const peer = { ...cluster('peer', at(peerPort)), ...(change.upstream && tls) };
-  const sds = {
-    ...cluster('agent', { pipe: { path: agent.socketPath } }),
+  const http = (options: object) => ({
     typed_extension_protocol_options: {
       'envoy.extensions.upstreams.http.v3.HttpProtocolOptions': {
         ...extension('upstreams.http.v3.HttpProtocolOptions'),
-        explicit_http_config: { http2_protocol_options: {} },
+        ...options,
       },
     },
+  });
+  const byHost = http({
+    explicit_http_config: { http_protocol_options: {} },
+    common_http_protocol_options: { max_requests_per_connection: 1 },
+    upstream_http_protocol_options: { auto_sni: true, auto_san_validation: true },
+  });
+  const peer = {
+    ...cluster('peer', at(peerPort)),
+    ...(change.upstream && tls),
+    ...(change.byHost && byHost),
+  };
+  const sds = {
+    ...cluster('agent', { pipe: { path: agent.socketPath } }),
+    ...http({ explicit_http_config: { http2_protocol_options: {} } }),
   };
   const node = {
     id: 'web',
@@ -260,7 +314,7 @@ function bootstrapOf(change: Change, port: number, peerPort: number) {
   return { node, static_resources: { clusters: [sds] }, dynamic_resources };
 }
 
-function tlsContextOf({ upstream, tls, trust, validation = exact, api }: Change) {
+function tlsContextOf({ upstream, tls, trust, validation = exact, api, bundle = partner }: Change) {
   const sds_config = {
     initial_fetch_timeout: '0s',
     api_config_source: {
@@ -272,7 +326,7 @@ function tlsContextOf({ upstream, tls, trust, validation = exact, api }: Change)
   };
   const combined_validation_context = {
     default_validation_context: validation,
-    validation_context_sds_secret_config: { name: partner, sds_config },
+    validation_context_sds_secret_config: { name: bundle, sds_config },
   };
   return {
     ...extension(`transport_sockets.tls.v3.${upstream ? 'Up' : 'Down'}streamTlsContext`),
