@@ -18,8 +18,9 @@ export function shapesOf(regex: string): string[] | undefined {
     } else {
       const ends = repeat(atom === ')' ? [...group.closed, ...group.open] : [shapeOf(atom)], count);
       if (atom === ')') {
-        if (enclosing.length === 0) return undefined;
-        group = enclosing.pop()!;
+        const outer = enclosing.pop();
+        if (outer === undefined) return undefined;
+        group = outer;
       }
       if (group.closed.length + group.open.length * ends.length > maxShapes) return undefined;
       group.open = group.open.flatMap((start) => ends.map((end) => start + end));
