@@ -85,8 +85,14 @@ export const relapses: Readonly<Record<string, readonly Edit[]>> = {
     ['server/cache/entry-index.ts', 'this.#byParent.get(parent)?', 'this.#byId'],
   ],
   completedPodEntitlesNode: [['server/registrar/model/pod.ts', '!hasEnded && ', '']],
-  incompleteViewIsUsed: [['server/cluster/cluster-view.ts', '.every((watch)', '.some((watch)']],
-  listMissesDeletions: [['common/kube/list-watch.ts', 'const key of gone', 'const key of []']],
+  incompleteViewIsUsed: [
+    [
+      'server/cluster/cluster-view.ts',
+      '.every((watch) => watch.isComplete',
+      '.some((watch) => watch.isComplete',
+    ],
+  ],
+  listMissesDeletions: [['common/kube/list-watch.ts', 'gone.difference(newer)', '[]']],
   emptyTableIsServed: [['mesh/destinations/table.ts', "toString(36) : ''", "toString(36) : '0'"]],
   strictPodIsCalledInPlaintext: [
     ['server/mesh/model/routes.ts', 'refusesPlain(objects, one) || ', ''],
@@ -108,7 +114,7 @@ export const relapses: Readonly<Record<string, readonly Edit[]>> = {
       "{ kind: 'verified', svid }",
     ],
   ],
-  unknownPoliciesAllowAll: [['server/mesh/cluster-mesh.ts', 'watch.checkComplete()', 'void watch']],
+  unknownPoliciesAllowAll: [['server/mesh/table-updater.ts', 'watch.findError()', 'void watch']],
   changedPolicyStaysCached: [
     ['server/mesh/policy/policy-set.ts', 'this.#lists.delete(namespace);', ''],
   ],
