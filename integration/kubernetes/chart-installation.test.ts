@@ -109,7 +109,7 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
     await follow(backUp);
     assert.equal(await follow('stat -c %a "$BACKUP"'), '600\n');
     await underTraffic(async () => {
-      await follow(`kubectl -n sigil exec sigil-server-0 -- sh -ec 'cd /var/lib/sigil; rm datastore.sqlite3*; echo lost >keys.json'
+      await follow(`kubectl -n sigil exec sigil-server-0 -- sh -ec 'cd /var/lib/sigil; rm datastore.sqlite3*; echo lost | tee datastore.sqlite3 >keys.json'
         kubectl -n sigil delete pod sigil-server-0 --wait=false`);
       await eventually('the server fails', async () => {
         const restarts = '.status.containerStatuses[0].restartCount';
