@@ -315,7 +315,9 @@ suite('the chart', { skip: reasonToSkip(), timeout: 1_200_000 }, () => {
     'trustDomain=a.test':
       /trustDomain: cannot change from "example.org" to "a.test", because the CA/,
     'clusterName=other': /clusterName: cannot change from "main" to "other", because the IDs/,
-    'ha.enabled=true,postgres.secret=a': /cannot change in place. First: kubectl/,
+    'ha.enabled=true,postgres.secret=a': /the new database lacks the root/,
+    'ha.enabled=true,postgres.secret=a,server.maintenance=true':
+      /cannot change in place. First: kubectl/,
     'server.persistence.size=2Gi': /for new volumes only/,
     'server.persistence.storageClass=fast': /for new volumes only/,
     'server.persistence.enabled=false': /cannot change in place. First: kubectl/,
