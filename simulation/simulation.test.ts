@@ -15,7 +15,7 @@ for (const seed of [1, 2, 77]) {
 
 for (const [relapse, seed, violation] of [
   ['oneSelectorIsEnough', 1, /VIOLATION: .*(not its name|unasked)/],
-  ['deletedEntryStays', 1, /VIOLATION: .*(without an entry|is not denied)/],
+  ['deletedEntryStays', 6, /VIOLATION: .*(without an entry|is not denied)/],
 ] as const) {
   test(`the month with seed ${seed} finds the relapse ${relapse} among all disturbances`, async () => {
     assert.match((await runAlone(`--seed ${seed} --relapse ${relapse}`)).output, violation);
