@@ -114,7 +114,9 @@ export const relapses: Readonly<Record<string, readonly Edit[]>> = {
       "{ kind: 'verified', svid }",
     ],
   ],
-  unknownPoliciesAllowAll: [['server/mesh/table-updater.ts', 'watch.findError()', 'void watch']],
+  unknownPoliciesAllowAll: [
+    ['server/mesh/cluster-mesh.ts', 'this.isKubernetes ? this.#policyWatches : []', '[]'],
+  ],
   changedPolicyStaysCached: [
     ['server/mesh/policy/policy-set.ts', 'this.#lists.delete(namespace);', ''],
   ],
