@@ -55,7 +55,10 @@ for (const [program, port] of [
     const text = await page.text();
     assert.deepEqual(
       named.filter((name) => !text.includes(`# HELP ${name} `)),
-      [],
+      // Only a server with a state Secret has these. The drills scrape both.
+      program === 'server'
+        ? ['spire_server_state_secret_used_ratio', 'spire_server_state_secret_writable']
+        : [],
     );
   });
 }
