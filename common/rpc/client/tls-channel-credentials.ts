@@ -71,7 +71,6 @@ export class TlsChannelCredentials extends ChannelCredentials implements Connect
   }
 
   async #secure(socket: Socket): Promise<experimental.SecureConnectResult> {
-    this.#error = undefined;
     const secured = await handshake(socket, this.#options);
     try {
       if (secured.alpnProtocol !== 'h2') {
