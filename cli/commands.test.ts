@@ -18,7 +18,7 @@ function runWith(run: Server['run'], line: string) {
   const server = { namespace: 'current', run, openConsole: () => assert.fail() };
   const remote = meshCommands.map((one) => remoteCommand(one, one.path, async () => server, '9.0'));
   return runCaptured(remote, ['mesh', ...withFlagsLast(line.split(' '), commands)], {
-    stdin: 'piped',
+    stdin: 'kind: MeshPolicy',
   });
 }
 
@@ -35,13 +35,31 @@ for (const [line, expected] of Object.entries({
   'explain web billing/api -n shop': 'mesh explain -from=shop/web -to=billing/api',
   'prove web -to orders --wait 1m30s':
     'mesh prove -from=current/web -to=current/orders -wait=1m30s',
-  'policy check -f -': 'mesh policy check -f=- -namespace=current piped',
+  'policy check -f -': 'mesh policy check -f=- -namespace=current {"kind":"MeshPolicy"}',
 })) {
   test(`sigil ${line} runs ${expected}, and exits as that does`, async () => {
     const { code, out } = await runWith(echo, line);
     assert.deepEqual([code, new Set(out.split(' '))], [3, new Set(expected.split(' '))]);
   });
 }
+
+test('sigil policy check sends the policies of every file, and names what it skipped', async () => {
+  const path = join(temporaryFolder(), 'chart.yaml');
+  writeFileSync(path, 'kind: ClusterMeshPolicy\n---\nkind: Meshpolicy\n---\na: 1\n---\n');
+  const { out, err } = await runWith(echo, `policy check -f ${path} -f -`);
+  assert.ok(out.endsWith(' {"kind":"ClusterMeshPolicy"}\n---\n{"kind":"MeshPolicy"}'), out);
+  assert.equal(
+    err,
+    `Note: ${path}: skipped what is not a policy: 1 Meshpolicy, 1 without a kind\n`,
+  );
+});
+
+test('a repeated flag warns only if it loses a value', async () => {
+  const { out, err } = await runWith(echo, 'status -n a -n b -o json -o json');
+  assert.equal(out, 'mesh status -output=json -namespace=b');
+  assert.equal(err, 'Warning: -n is given more than once; only its last value counts\n');
+  assert.match((await runWith(echo, 'status -n a -namespace b')).err, /only -n counts/);
+});
 
 test('sigil refuses a missing name and an invalid value before it reaches a server', async () => {
   assert.match((await runWith(echo, 'explain web')).err, /^TO is required\nUsage: .* FROM TO\n/);

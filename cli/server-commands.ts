@@ -1,10 +1,10 @@
 // Derives the commands of `sigil` from the server's definitions. Flags are checked here and passed on as they were typed.
 import { defineCommand, type CliIo, type Command } from '../common/cli/command.ts';
-import { readInputBytes } from '../common/cli/files.ts';
 import { booleanFlag, intFlag, type Flag, type Flags } from '../common/cli/flags.ts';
 import { outputFlag } from '../common/cli/output.ts';
 import { SpiffeError } from '../common/errors/spiffe-error.ts';
 import { meshCommands } from '../server/cli/mesh/mesh-commands.ts';
+import { readPolicyFiles } from '../server/cli/mesh/policy-files.ts';
 import { socketFlags } from '../server/cli/shared/admin-connection.ts';
 import { findCluster, findServer, serverFlags } from './find-server.ts';
 import type { Server } from './server.ts';
@@ -52,8 +52,8 @@ function serverArguments(flags: Flags, texts: Texts, isAll: boolean, current: st
     output: [texts['output'] ?? [], texts['o'] ?? []].flat(),
     from: texts['from']?.map(qualify),
     to: texts['to']?.map(qualify),
-    // The file is on this machine, so it goes through standard input.
-    f: texts['f']?.map(() => '-'),
+    // The files are on this machine, so their policies go through standard input.
+    f: texts['f']?.slice(0, 1).map(() => '-'),
   };
   return Object.keys(flags).flatMap((name) => all[name]?.map((text) => `-${name}=${text}`) ?? []);
 }
@@ -97,8 +97,10 @@ export function remoteCommand(
       const texts = given as Texts;
       for (const name of ['from', 'to'].filter((one) => texts[one]?.length === 0))
         throw new SpiffeError('USAGE', `${name.toUpperCase()} is required`);
-      const file = texts['f']?.at(-1);
-      const input = file === undefined ? undefined : await readInputBytes(file, io);
+      if (new Set([texts['n'] ?? [], texts['namespace'] ?? []].flat()).size > 1)
+        io.stderr.write('Warning: -n and -namespace differ; only -n counts\n');
+      const policies = texts['f']?.length ? await readPolicyFiles(texts['f'], io) : undefined;
+      const input = policies && Buffer.from(policies.join('\n---\n'));
       const server = await find(values, io);
       const isAll = given['A'] === true || given['all-namespaces'] === true;
       const command = [...words, ...serverArguments(flags, texts, isAll, server.namespace)];
@@ -111,7 +113,7 @@ export function remoteCommand(
 function textFlag(flag: Partial<Flag<unknown>> & Pick<Flag<unknown>, 'help' | 'placeholder'>) {
   const parse = (text: string, before: readonly string[]) => {
     flag.parse?.(text, flag.initial);
-    return [...before, text];
+    return flag.repeatable ? [...before, text] : [text];
   };
   return { ...flag, initial: [], parse } satisfies Flag<readonly string[]>;
 }

@@ -18,6 +18,8 @@ export interface Flag<T> {
   readonly choices?: readonly string[];
   /** True for a flag that is accepted, but left out of help and completion. */
   readonly hidden?: boolean;
+  /** True if the flag keeps every value that it is given. Any other keeps the last, with a warning. */
+  readonly repeatable?: boolean;
   parse(text: string, before: T): T;
 }
 
@@ -71,7 +73,13 @@ export function durationFlag(help: string, initialMs = 0): Flag<number> {
 
 /** Defines a repeatable flag. */
 export function listFlag(help: string): Flag<readonly string[]> {
-  return { help, placeholder: 'value', initial: [], parse: (text, before) => [...before, text] };
+  return {
+    help,
+    placeholder: 'value',
+    initial: [],
+    repeatable: true,
+    parse: (text, before) => [...before, text],
+  };
 }
 
 /** Defines a flag that takes a comma-separated list. */

@@ -74,6 +74,9 @@ async function runCommand(
       io.stderr.write(await usage());
       return exitCodes.ok;
     }
+    // The values stay out of the warning, because one may be a token.
+    for (const name of parsed.overridden)
+      io.stderr.write(`Warning: -${name} is given more than once; only its last value counts\n`);
     return await command.run(parsed.values, io, parsed.given, parsed.operand);
   } catch (error) {
     if (hasCode(error, 'USAGE')) {
@@ -96,6 +99,8 @@ function errorText(error: unknown): string {
 interface ParsedFlags {
   readonly values: Readonly<Record<string, unknown>>;
   readonly given: ReadonlySet<string>;
+  /** The flags that lost a value to a later one. */
+  readonly overridden: ReadonlySet<string>;
   readonly operand: string;
 }
 
@@ -119,8 +124,14 @@ function parseFlags(command: Command, words: readonly string[]): ParsedFlags | u
   for (const { name, flag, text } of given) {
     values.set(name, parseValue(name, flag, text, values.get(name)));
   }
-  const names = new Set(given.map(({ name }) => name));
-  return { values: Object.fromEntries(values), given: names, operand };
+  const last = new Map(given.map(({ name, text }) => [name, text]));
+  const lost = given.filter(({ name, flag, text }) => !flag.repeatable && text !== last.get(name));
+  return {
+    values: Object.fromEntries(values),
+    given: new Set(last.keys()),
+    overridden: new Set(lost.map(({ name }) => name)),
+    operand,
+  };
 }
 
 function parseValue(name: string, flag: Flag<unknown>, text: string, before: unknown): unknown {

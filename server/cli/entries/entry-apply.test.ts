@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { agentService } from '../../../common/rpc/services/agent.ts';
 import { runCaptured } from '../../../testkit/cli-fixture.ts';
 import { attestWithToken, startTestServer } from '../../../testkit/server/running-server.ts';
+import { temporaryFolder } from '../../../testkit/temporary-folder.ts';
 import { clientCommands } from '../client-commands.ts';
 
 /**
@@ -310,4 +312,17 @@ test('entry create, update and explain warn when a TTL outlasts the signing auth
   assert.match((await run('entry explain -entryID web')).out, /but the X509-SVID TTL of 72h0m0s/);
   assert.match((await run(`entry update ${flags} -jwtSVIDTTL 259200`)).err, /JWT-SVID TTL of 72h/);
   assert.equal((await run(`entry update ${flags} -x509SVIDTTL 3600`)).err, '');
+});
+
+test('entry apply keeps the entries of every file', async (t) => {
+  const run = await setUp(t);
+  const path = join(temporaryFolder(), 'a.json');
+  writeFileSync(path, file(entry('/a')));
+  await run(`entry apply -owner team -f ${path}`);
+  const { out, err } = await run(
+    `entry apply -owner team -output json -f ${path} -f -`,
+    file(entry('/b')),
+  );
+  const { created, deleted, unchanged } = JSON.parse(out) as Applied;
+  assert.deepEqual([created.length, deleted.length, unchanged, err], [1, 0, 1, '']);
 });

@@ -3,7 +3,7 @@
 // only entries of its owner, and only after every create and update has succeeded.
 import { defineCommand, exitCodes, type CliIo } from '../../../common/cli/command.ts';
 import { readInput } from '../../../common/cli/files.ts';
-import { booleanFlag, stringFlag } from '../../../common/cli/flags.ts';
+import { booleanFlag, listFlag, stringFlag } from '../../../common/cli/flags.ts';
 import { withProgress } from '../../../common/cli/progress.ts';
 import { countText } from '../../../common/cli/text.ts';
 import type { RpcClient } from '../../../common/cli/rpc-client.ts';
@@ -29,17 +29,18 @@ export const entryApply = defineCommand({
   summary: 'Makes the entries match a file; with -owner it also deletes',
   flags: {
     ...adminFlags,
-    f: stringFlag(
-      'Path to a file with entries, JSON as for entry create -data, what entry show -output json prints, or the same in YAML; - is standard input',
+    f: listFlag(
+      'Path to a file with entries, JSON as for entry create -data, what entry show -output json prints, or the same in YAML; - is standard input; repeatable',
     ),
     owner: stringFlag(
-      'Prefix the entry IDs with this name and a dot, and delete entries with that prefix that the file lacks',
+      'Prefix the entry IDs with this name and a dot, and delete entries with that prefix that no file has',
     ),
     'dry-run': booleanFlag('Only show which entries and agents would change'),
   },
   run: async (flags, io) => {
-    if (flags.f === '') throw new SpiffeError('INVALID_ARGUMENT', 'a file (-f) is required');
-    const desired = await entriesOf(flags.f, io);
+    if (!flags.f.some(Boolean))
+      throw new SpiffeError('INVALID_ARGUMENT', 'a file (-f) is required');
+    const desired = (await Array.fromAsync(new Set(flags.f), (path) => entriesOf(path, io))).flat();
     const { plan, impact, refused } = await withServer(flags, io, async (client) => {
       const registered = await listAllEntries(client, {});
       const planned = planEntries(registered, desired, checkOwner(flags.owner), (fresh) =>

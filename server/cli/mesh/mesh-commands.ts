@@ -1,6 +1,6 @@
 // This folder holds the `mesh` commands, which report on sidecars, observed connections and
-// policies, and `webhook run`, which starts the injection webhook. The `mesh` commands change
-// nothing. Those that check something exit with 1 when the check fails.
+// policies, and `webhook run`, which starts the injection webhook. Only `block` and `unblock` change
+// anything. Those that check something exit with 1 when the check fails.
 import { defineCommand, exitCodes, type CliIo } from '../../../common/cli/command.ts';
 import {
   booleanFlag,

@@ -1,16 +1,15 @@
 import { defineCommand, exitCodes } from '../../../common/cli/command.ts';
-import { readInput } from '../../../common/cli/files.ts';
-import { booleanFlag, durationFlag, stringFlag } from '../../../common/cli/flags.ts';
+import { booleanFlag, durationFlag, listFlag, stringFlag } from '../../../common/cli/flags.ts';
 import { printMessage } from '../../../common/cli/output.ts';
-import { messageOf, SpiffeError } from '../../../common/errors/spiffe-error.ts';
+import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
 import { meshService, type ObservationCoverage } from '../../../common/rpc/services/server-mesh.ts';
-import { isJsonObject } from '../../../common/text/json-object.ts';
 import { oneLine } from '../../../common/text/one-line.ts';
 import { span } from '../../console/wording.ts';
 import { adminFlags } from '../shared/admin-connection.ts';
 import { requireFlags, withMesh } from './mesh-connection.ts';
 import { connectionsText, policyStatusText } from './mesh-text.ts';
 import { clusterFlag } from '../registration/registration-commands.ts';
+import { readPolicyFiles } from './policy-files.ts';
 
 const commonFlags = {
   ...adminFlags,
@@ -52,13 +51,15 @@ const check = defineCommand({
   summary: 'Lists the observed calls that policies would deny, and fails if there are any',
   flags: {
     ...commonFlags,
-    f: stringFlag('A YAML or JSON file with policies of either kind; - is standard input'),
+    f: listFlag(
+      'A YAML or JSON file with policies of either kind; - is standard input; repeatable',
+    ),
     namespace: stringFlag('The namespace of policies that name none'),
     failOnGaps: booleanFlag('Also fail if calls may be missing from the observations'),
   },
   run: async (flags, io) => {
-    requireFlags({ f: flags.f });
-    const policies = await parsePolicies(await readInput(flags.f, io), flags.f);
+    requireFlags({ f: flags.f.join('') });
+    const policies = await readPolicyFiles(flags.f, io);
     const request = { ...flags, policies, window_ms: windowOf(flags.since) };
     const answer = await withMesh(flags, io, (client) =>
       client.call(meshService.CheckPolicies, request),
@@ -109,26 +110,4 @@ function coverageLines(all: readonly ObservationCoverage[]): string[] {
     `Namespace ${namespace} was watched for ${span(watchedMs)}. Callers that call less often are missing.`,
     ...gaps.map(({ message }) => `WARNING: ${message}.`),
   ]);
-}
-
-/** Returns each policy of a file as JSON. Objects of other kinds are skipped, so a whole rendered chart can be checked. */
-async function parsePolicies(text: string, source: string): Promise<string[]> {
-  const { parseAllDocuments } = await import('yaml');
-  const objects = parseAllDocuments(text, { merge: true }).flatMap((document): unknown[] => {
-    const [cause] = document.errors;
-    if (cause !== undefined)
-      throw new SpiffeError('INVALID_ARGUMENT', `${source}: ${messageOf(cause)}`);
-    const value: unknown = document.toJS();
-    return isJsonObject(value) && Array.isArray(value['items'])
-      ? (value['items'] as unknown[])
-      : [value];
-  });
-  const policies = objects.filter(
-    (one) => isJsonObject(one) && /^(Cluster)?MeshPolicy$/.test(String(one['kind'])),
-  );
-  if (policies.length > 0) return policies.map((policy) => JSON.stringify(policy));
-  throw new SpiffeError(
-    'INVALID_ARGUMENT',
-    `${source}: has no object of kind MeshPolicy or ClusterMeshPolicy`,
-  );
 }
