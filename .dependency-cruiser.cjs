@@ -122,6 +122,15 @@ module.exports = {
       to: { path: 'node_modules/node-forge/' },
     },
     {
+      name: 'reports-take-the-mesh-view',
+      severity: 'error',
+      from: {
+        path: '^server/',
+        pathNot: [test, '^server/wiring/', '^server/api/mesh/agent-methods'],
+      },
+      to: { path: '^server/mesh/cluster-mesh\\.ts$' },
+    },
+    {
       name: 'envoy-is-a-leaf',
       severity: 'error',
       from: { path: '^envoy/' },

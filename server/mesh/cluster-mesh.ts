@@ -13,13 +13,14 @@ import type { ObservationStore } from '../datastore/observation-store.ts';
 import type { ClusterRegistrar } from '../registrar/cluster-registrar.ts';
 import type { ManifestFolders } from '../cluster/manifest-folders.ts';
 import type { MeshSettings } from '../cluster/mesh-config.ts';
+import { keepTrying } from './keep-trying.ts';
+import type { MeshView } from './mesh-view.ts';
 import type { Pod } from './model/facts.ts';
 import { MeshObjects } from './model/mesh-objects.ts';
 import type { ServerDependency } from './model/server-dependencies.ts';
 import { TableBuilder } from './model/table-builder.ts';
-import { readDataPlanes } from './nodes/data-plane.ts';
 import { createKernelLosses } from './nodes/kernel-losses.ts';
-import { replacePodsWithoutRules, type EvictionGuard } from './nodes/pod-repair.ts';
+import { followSocketBalancer, repairPods } from './nodes/node-loops.ts';
 import { ObservationMirror } from './observations/observation-mirror.ts';
 import { recordHeartbeat, recordReport } from './observations/recorder.ts';
 import { CallerIndex } from './policy/caller-index.ts';
@@ -63,7 +64,7 @@ export function createMeshMetrics(metrics: Metrics) {
  * The mesh of one cluster, fed by the watches of its registrar. The table is not stored: each server builds the
  * same table from the same cluster.
  */
-export class ClusterMesh {
+export class ClusterMesh implements MeshView {
   readonly name: string;
   readonly trustDomain: TrustDomain;
   readonly dependencies: readonly ServerDependency[];
@@ -82,7 +83,6 @@ export class ClusterMesh {
   readonly sidecars = new SidecarStates(this);
   /** Aborts the table watch of each node's agent, by node UID. */
   readonly watches = new Map<string, AbortController>();
-  /** The name of the data plane that replaces ClusterIPs before a sidecar sees them. Only reports use it. */
   socketBalancer: string | undefined;
   readonly #options: ClusterMeshOptions;
   readonly #alarm: Alarm;
@@ -176,7 +176,6 @@ export class ClusterMesh {
     return this.#options.registrar.settings.isKubernetes;
   }
 
-  /** Undefined if the mesh has no folders of manifests. */
   get manifests(): Pick<ManifestFolders, 'failure' | 'hasUnreadChanges'> | undefined {
     return this.#options.registrar.view.manifests;
   }
@@ -211,7 +210,6 @@ export class ClusterMesh {
     return !this.#denials.note(report) && total.outcome === 'mtls';
   }
 
-  /** Brings the table up to date. Throws UNAVAILABLE while a part of the cluster is not known. */
   async refresh(): Promise<void> {
     const { error } = await this.updater.update();
     if (error !== undefined) throw error;
@@ -227,6 +225,7 @@ export class ClusterMesh {
   /** Runs until the signal is aborted. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock, log, registrar } = this.#options;
+    const loop = { clock, log, signal };
     const events = new PodEvents(registrar.client, clock);
     // The registrar and the policy watch log why the cluster cannot be read.
     const onFailure = (error: unknown) => {
@@ -237,15 +236,16 @@ export class ClusterMesh {
       ...(this.isKubernetes
         ? [
             ...this.#policyWatches.map((watch) => watch.run(signal)),
-            this.#followNodes(events, signal),
+            followSocketBalancer(this.client, loop, (name) => (this.socketBalancer = name)),
+            repairPods(this, registrar, events, loop),
           ]
         : []),
-      this.#keepTrying('Failed to store mesh observations', signal, async () => {
+      keepTrying(loop, 'Failed to store mesh observations', writeMs, async () => {
         await this.observations.sync('due');
         for (const node of this.objects.nodeUids.keys())
           if (this.isServed(node)) recordHeartbeat(this.observations, node, clock.now());
       }),
-      this.#keepTrying('Failed to update the status of mesh policies', signal, async () => {
+      keepTrying(loop, 'Failed to update the status of mesh policies', writeMs, async () => {
         if (!registrar.isLeader) return;
         // The status says so when the table is stale. Before the first table, the pods are not known.
         await this.updater.update();
@@ -262,50 +262,6 @@ export class ClusterMesh {
         await events.post([...meshStatuses, ...this.#denials.takeNotices()], signal);
       }),
     ]);
-  }
-
-  /** Keeps `socketBalancer` current, and replaces the pods that missed the CNI plugin. */
-  #followNodes(events: PodEvents, signal: AbortSignal): Promise<unknown> {
-    const { log, registrar } = this.#options;
-    const readBalancer = async () => {
-      const dataPlanes = await readDataPlanes(this.client, signal);
-      this.socketBalancer = dataPlanes.find((one) => one.showClusterIps !== undefined)?.name;
-    };
-    const guards = new Map<string, EvictionGuard>();
-    const repair = async () => {
-      if (!registrar.isLeader) return;
-      await this.refresh();
-      for await (const pod of replacePodsWithoutRules(this, guards, signal)) {
-        log.info('Evicted a pod that has no redirect rules', { pod: pod.key });
-        const message = `evicted, because it was created while sigil-cni was not chained on node ${pod.node}, and did not start`;
-        await events.post([[pod, { reason: 'Replaced', message }]], signal);
-      }
-    };
-    return Promise.all([
-      // The loop starts with a pause, and repeats a read that failed.
-      readBalancer().catch(() => undefined),
-      this.#keepTrying("Failed to read the cluster's data plane", signal, readBalancer, balancerMs),
-      this.#keepTrying('Failed to evict a pod without redirect rules', signal, repair, repairMs),
-    ]);
-  }
-
-  /** Repeats `step` until the signal is aborted, and logs the first of a series of failures. */
-  #keepTrying(
-    failure: string,
-    signal: AbortSignal,
-    step: () => Promise<void>,
-    everyMs = writeMs,
-  ): Promise<void> {
-    const { clock, log } = this.#options;
-    let isFailing = false;
-    const onFailure = (error: unknown) => {
-      if (!isFailing && !hasCode(error, 'UNAVAILABLE')) log.warn(failure, { error });
-      isFailing = !hasCode(error, 'UNAVAILABLE');
-    };
-    return repeat({ clock, everyMs, signal, onFailure }, async () => {
-      await step();
-      isFailing = false;
-    });
   }
 
   #updateMetrics(found: readonly string[]): void {
@@ -327,5 +283,3 @@ const coalesceMs = 50;
 const tickMs = 1_000;
 const writeMs = 2_000;
 const auditMs = 10_000;
-const repairMs = 60_000;
-const balancerMs = 300_000;

@@ -9,11 +9,11 @@ import type { AuditLog } from '../../authorization/audit.ts';
 import type { BlockIndex } from '../../cache/block-index.ts';
 import type { EntryIndex } from '../../cache/entry-index.ts';
 import type { Block, BlockStore } from '../../datastore/block-store.ts';
-import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
+import type { MeshView } from '../../mesh/mesh-view.ts';
 import { blockReport } from '../../mesh/policy/block-report.ts';
 
 interface BlockOptions {
-  readonly meshes: readonly ClusterMesh[];
+  readonly meshes: readonly MeshView[];
   readonly store: { readonly blocks: BlockStore };
   readonly blocks: Pick<BlockIndex, 'all'>;
   readonly entries: Pick<EntryIndex, 'withSpiffeId'>;

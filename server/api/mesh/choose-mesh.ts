@@ -1,14 +1,11 @@
 import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
-import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
+import type { MeshView } from '../../mesh/mesh-view.ts';
 
 /**
  * Returns the mesh that a request names, after refreshing it. `cluster` may be empty if there is
  * only one.
  */
-export async function chooseMesh(
-  meshes: readonly ClusterMesh[],
-  cluster: string,
-): Promise<ClusterMesh> {
+export async function chooseMesh(meshes: readonly MeshView[], cluster: string): Promise<MeshView> {
   const found = meshNamed(meshes, cluster);
   await found.refresh();
   if (found.manifests?.failure !== undefined)
@@ -20,7 +17,7 @@ export async function chooseMesh(
 }
 
 /** Like `chooseMesh`, but returns the mesh in whatever state it is. */
-export function meshNamed(meshes: readonly ClusterMesh[], cluster: string): ClusterMesh {
+export function meshNamed(meshes: readonly MeshView[], cluster: string): MeshView {
   if (meshes.length === 0)
     throw new SpiffeError(
       'FAILED_PRECONDITION',
@@ -37,11 +34,11 @@ export function meshNamed(meshes: readonly ClusterMesh[], cluster: string): Clus
   return found;
 }
 
-export function isUnknownNamespace({ objects }: ClusterMesh, namespace: string): boolean {
+export function isUnknownNamespace({ objects }: MeshView, namespace: string): boolean {
   return namespace !== '' && !objects.namespaces.has(namespace);
 }
 
-export function checkNamespaceExists({ objects }: ClusterMesh, namespace: string): void {
+export function checkNamespaceExists({ objects }: MeshView, namespace: string): void {
   if (namespace === '') throw new SpiffeError('INVALID_ARGUMENT', 'namespace is required');
   if (!objects.namespaces.has(namespace))
     throw new SpiffeError('NOT_FOUND', `namespace: ${JSON.stringify(namespace)} does not exist`);

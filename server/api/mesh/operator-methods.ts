@@ -2,9 +2,9 @@ import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
 import type { ServedMethod } from '../../../common/rpc/contract.ts';
 import { serveStream, serveUnary } from '../../../common/rpc/serve.ts';
 import { meshService } from '../../../common/rpc/services/server-mesh.ts';
-import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
+import type { MeshView } from '../../mesh/mesh-view.ts';
 import type { Pod, Service } from '../../mesh/model/facts.ts';
-import type { MeshObjects } from '../../mesh/model/mesh-objects.ts';
+import type { ObjectsView } from '../../mesh/model/mesh-objects.ts';
 import { knownConnections, workloadConnections } from '../../mesh/observations/connections.ts';
 import { isReporting } from '../../mesh/observations/coverage.ts';
 import { explainWithPolicies } from '../../mesh/policy/explain-policies.ts';
@@ -18,7 +18,7 @@ import { pagesOf } from '../pages-of.ts';
 import { checkNamespaceExists, chooseMesh, isUnknownNamespace, meshNamed } from './choose-mesh.ts';
 
 /** Serves the operator methods of `sigil.server.v1.Mesh`. */
-export function meshOperatorMethods(meshes: readonly ClusterMesh[]): readonly ServedMethod[] {
+export function meshOperatorMethods(meshes: readonly MeshView[]): readonly ServedMethod[] {
   return [
     serveStream(meshService.ListPods, async (stream) => {
       for await (const { cluster, namespace } of stream.messages) {
@@ -78,7 +78,7 @@ export function meshOperatorMethods(meshes: readonly ClusterMesh[]): readonly Se
 
 /** A MeshWorkload need not declare its ports, so those that anybody has called count too. */
 function withSeenPorts(
-  mesh: ClusterMesh,
+  mesh: MeshView,
   to: Pod | Service,
   seen: readonly Connection[],
 ): Pod | Service {
@@ -91,14 +91,14 @@ function withSeenPorts(
   return { ...to, ports: [...ports].map((port) => ({ name: '', port })) };
 }
 
-function withVerdicts(mesh: ClusterMesh, connections: readonly Connection[]) {
+function withVerdicts(mesh: MeshView, connections: readonly Connection[]) {
   return connections.map((one) => ({ ...one, policy: judgeConnection(mesh, one) ?? null }));
 }
 
 /**
  * Returns the pod with this name, or else the pods of the workload with this name, newest first.
  */
-function podsNamed({ pods }: MeshObjects, field: string, key: string): [Pod, ...Pod[]] {
+function podsNamed({ pods }: ObjectsView, field: string, key: string): [Pod, ...Pod[]] {
   const [, namespace, name = ''] = /^([^/]{1,63})\/([^/]{1,253})$/.exec(key) ?? [];
   if (namespace === undefined)
     throw new SpiffeError('INVALID_ARGUMENT', `${field} must be NAMESPACE/NAME`);

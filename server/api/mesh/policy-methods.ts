@@ -4,7 +4,7 @@ import type { ServedMethod } from '../../../common/rpc/contract.ts';
 import { serveUnary } from '../../../common/rpc/serve.ts';
 import { meshService } from '../../../common/rpc/services/server-mesh.ts';
 import { policyApiVersion, readPolicy, type MeshPolicy } from '../../../mesh/policy/resource.ts';
-import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
+import type { MeshView } from '../../mesh/mesh-view.ts';
 import { namespaceGaps, watchedSinceMs } from '../../mesh/observations/coverage.ts';
 import { checkDrafts } from '../../mesh/policy/check-drafts.ts';
 import { enforcementReport } from '../../mesh/policy/enforcement-report.ts';
@@ -15,7 +15,7 @@ import { checkNamespaceExists, chooseMesh, meshNamed } from './choose-mesh.ts';
  * Serves the methods of `sigil.server.v1.Mesh` that suggest and check policies. They read the
  * database first, so that every server gives the same result.
  */
-export function meshPolicyMethods(meshes: readonly ClusterMesh[]): readonly ServedMethod[] {
+export function meshPolicyMethods(meshes: readonly MeshView[]): readonly ServedMethod[] {
   const prepare = async (request: { cluster: string; window_ms: number }) => {
     const mesh = await chooseMesh(meshes, request.cluster);
     await mesh.observations.sync('all');
@@ -53,7 +53,7 @@ export function meshPolicyMethods(meshes: readonly ClusterMesh[]): readonly Serv
   ];
 }
 
-function coverageOf(mesh: ClusterMesh, namespace: string, sinceMs: number) {
+function coverageOf(mesh: MeshView, namespace: string, sinceMs: number) {
   const nowMs = mesh.clock.now();
   return {
     namespace,

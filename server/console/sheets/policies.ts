@@ -1,4 +1,4 @@
-import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
+import type { MeshView } from '../../mesh/mesh-view.ts';
 import type { Policy } from '../../mesh/policy/resolve-policy.ts';
 import { statusIn, type PolicyStatus } from '../../mesh/policy/policy-status.ts';
 import { flowText } from '../../mesh/policy/policy-text.ts';
@@ -79,7 +79,7 @@ export function policies(survey: Survey, pageQuery: PageQuery): Sheet {
 }
 
 /** Shows the rules as they were written. */
-function rulesOf(mesh: ClusterMesh, namespace: string, { name, isClusterWide }: Policy): Cell {
+function rulesOf(mesh: MeshView, namespace: string, { name, isClusterWide }: Policy): Cell {
   const rules: unknown = mesh.policies.findObject(isClusterWide ? '' : namespace, name)?.spec?.[
     'rules'
   ];

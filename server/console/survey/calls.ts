@@ -1,4 +1,4 @@
-import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
+import type { MeshView } from '../../mesh/mesh-view.ts';
 import { knownConnections } from '../../mesh/observations/connections.ts';
 import { namespaceOf, stableName } from '../../mesh/observations/fact.ts';
 import { judgeConnection } from '../../mesh/policy/verdict.ts';
@@ -85,7 +85,7 @@ const isDenial = ({ outcome }: Connection) => outcome === 'denied' || outcome ==
  * Returns true if a failure cannot repeat, as after a rollout: the pod that failed, or the calling pod, is gone. Any called
  * pod would refuse a caller again, and the next run of a job would fail again.
  */
-function hasLostItsPods({ objects }: ClusterMesh, { from, to, outcome }: Connection): boolean {
+function hasLostItsPods({ objects }: MeshView, { from, to, outcome }: Connection): boolean {
   const isGone = ({ kind, name }: Connection['from']) =>
     kind === 'pod' && objects.pods.get(name)?.isTerminating !== false;
   return (

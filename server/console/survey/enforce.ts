@@ -1,4 +1,4 @@
-import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
+import type { MeshView } from '../../mesh/mesh-view.ts';
 import { namespaceGaps, watchedSinceMs } from '../../mesh/observations/coverage.ts';
 import { checkPolicies } from '../../mesh/policy/check-policies.ts';
 import { findAuditGap } from '../../mesh/policy/size-limit.ts';
@@ -9,7 +9,7 @@ import { count, dayMs, sentence, span, verdict } from '../wording.ts';
  * Assesses whether the audited policies of a namespace can be enforced. Answers yes only if the observations support
  * it.
  */
-export function assessEnforce(mesh: ClusterMesh, namespace: string, nowMs: number): Verdict {
+export function assessEnforce(mesh: MeshView, namespace: string, nowMs: number): Verdict {
   const policies = mesh.policies.of(namespace);
   if (policies.length === 0)
     return verdict(

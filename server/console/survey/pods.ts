@@ -1,6 +1,6 @@
 import type { RegistrationEntry } from '../../../common/spiffe/registration-entry.ts';
 import type { SpiffeId } from '../../../common/spiffe/spiffe-id.ts';
-import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
+import type { MeshView } from '../../mesh/mesh-view.ts';
 import { stableName } from '../../mesh/observations/fact.ts';
 import { findMeshStatus, type PodMeshStatus } from '../../mesh/report/pod-mesh-status.ts';
 import type { Pod } from '../../registrar/model/pod.ts';
@@ -16,7 +16,7 @@ export interface Cluster {
   /** The prefix for display names when several clusters are registered. */
   readonly prefix: string;
   readonly registrarState: RegistrarState;
-  readonly mesh: ClusterMesh | undefined;
+  readonly mesh: MeshView | undefined;
   /** The admitted agents, by node name. */
   readonly agents: ReadonlyMap<string, SurveyedAgent>;
 }

@@ -5,7 +5,7 @@ import { hasCode, messageOf } from '../../../common/errors/spiffe-error.ts';
 import type { AgentIndex } from '../../cache/agent-index.ts';
 import type { BlockIndex } from '../../cache/block-index.ts';
 import type { EntryIndex } from '../../cache/entry-index.ts';
-import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
+import type { MeshView } from '../../mesh/mesh-view.ts';
 import { recordingSinceMs } from '../../mesh/observations/coverage.ts';
 import type { ClusterRegistrar } from '../../registrar/cluster-registrar.ts';
 import type { RegistrarState } from '../../registrar/plan/registrar-state.ts';
@@ -34,7 +34,7 @@ export interface Sources extends TrustSources {
   readonly blocks: Pick<BlockIndex, 'all'>;
   readonly contact: { readonly failure: string | undefined };
   readonly registrars: readonly ClusterRegistrar[];
-  readonly meshes: readonly ClusterMesh[];
+  readonly meshes: readonly MeshView[];
   readonly reports: AgentReports;
   readonly history: History;
 }

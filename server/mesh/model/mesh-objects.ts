@@ -14,6 +14,8 @@ import {
   type Service,
 } from './facts.ts';
 
+export type ObjectsView = Omit<MeshObjects, 'set' | 'setIds' | 'stale'>;
+
 /** The namespaces, pods and Services of a cluster, indexed to find the table rows that a change affects. */
 export class MeshObjects {
   readonly namespaces = new Map<string, MeshNamespace>();

@@ -8,7 +8,7 @@ import { hasPort, sidecar as sidecarFacts, type PortRange } from '../../../mesh/
 import type { SidecarRecord } from '../../../mesh/webhook/pod-spec.ts';
 import type { MeshSettings } from '../../cluster/mesh-config.ts';
 import type { Pod, Service } from './facts.ts';
-import type { MeshObjects } from './mesh-objects.ts';
+import type { ObjectsView } from './mesh-objects.ts';
 import { maxPorts } from './route-budget.ts';
 
 /** A pod, and the port at which it receives a call. */
@@ -39,7 +39,7 @@ export interface Route {
 
 /** Returns the routes of a Service's own addresses. `policies` are the enforcing policies of the Service's namespace. */
 export function routesOf(
-  objects: MeshObjects,
+  objects: ObjectsView,
   settings: MeshSettings,
   service: Service,
   policies: readonly ResolvedPolicy[],
@@ -82,7 +82,7 @@ export function routesOf(
 
 /** Returns the routes of one pod of a headless Service. Its peers also call ports that only the pod declares. */
 export function memberRoutesOf(
-  objects: MeshObjects,
+  objects: ObjectsView,
   settings: MeshSettings,
   service: Service,
   policies: readonly ResolvedPolicy[],
@@ -109,7 +109,7 @@ export function memberRoutesOf(
 
 /** Returns the ports of a pod with a sidecar that do not accept mTLS. */
 export function plaintextPortsOf(
-  objects: MeshObjects,
+  objects: ObjectsView,
   sidecar: SidecarRecord,
 ): readonly PortRange[] {
   // A port whose server speaks first recognises mTLS only by its mark.
@@ -119,7 +119,7 @@ export function plaintextPortsOf(
 
 /** Returns why a backend cannot accept mTLS, or undefined if it can. */
 export function findPlainCause(
-  objects: MeshObjects,
+  objects: ObjectsView,
   { pod: { key, sidecar, networks }, port }: Backend,
 ): string | undefined {
   if (sidecar === undefined) return `pod ${key} has no sidecar`;
@@ -136,7 +136,7 @@ export function findPlainCause(
   return `port ${port} of pod ${key} takes no mTLS: ${cause}`;
 }
 
-export function refusesPlain(objects: MeshObjects, backend: Backend): boolean {
+export function refusesPlain(objects: ObjectsView, backend: Backend): boolean {
   const { sidecar } = backend.pod;
   return (
     sidecar?.mode === 'strict' &&
@@ -147,7 +147,7 @@ export function refusesPlain(objects: MeshObjects, backend: Backend): boolean {
 
 /** Returns true if a backend accepts mTLS, and its policies deny every plaintext call. */
 function deniesPlain(
-  objects: MeshObjects,
+  objects: ObjectsView,
   backend: Backend,
   policies: readonly ResolvedPolicy[],
 ): boolean {
@@ -171,7 +171,7 @@ function mayGetTraffic({ node, isReady, workload }: Pod): boolean {
  * makes all calls plaintext, unless a pod is ready that would refuse or deny them.
  */
 function decide(
-  objects: MeshObjects,
+  objects: ObjectsView,
   service: Service,
   backends: readonly Backend[],
   named: readonly string[],

@@ -1,4 +1,4 @@
-import type { ClusterMesh } from '../cluster-mesh.ts';
+import type { MeshView } from '../mesh-view.ts';
 import type { Connection } from '../report/connection-log.ts';
 import { edgeOf } from './fact.ts';
 
@@ -6,7 +6,7 @@ type Matches = (connection: Connection) => boolean;
 
 /** Returns the stored connections, one for each pair of workloads, newest first. All servers return the same list. */
 export function workloadConnections(
-  { observations }: Pick<ClusterMesh, 'observations'>,
+  { observations }: Pick<MeshView, 'observations'>,
   matches: Matches,
 ): Connection[] {
   return observations
@@ -21,7 +21,7 @@ export function workloadConnections(
  * added if it is newer than every local one between its two workloads. It gets the part of the count that the local ones lack.
  */
 export function knownConnections(
-  mesh: Pick<ClusterMesh, 'observations' | 'connections'>,
+  mesh: Pick<MeshView, 'observations' | 'connections'>,
   matches: Matches,
   matchesStored = matches,
 ): Connection[] {

@@ -1,12 +1,12 @@
 import type { Pod } from '../model/facts.ts';
-import type { MeshObjects } from '../model/mesh-objects.ts';
+import type { ObjectsView } from '../model/mesh-objects.ts';
 import { everyNode, stableName, namespaceOf } from './fact.ts';
-import type { ObservationMirror } from './observation-mirror.ts';
+import type { ObservationsView } from './observation-mirror.ts';
 import { heartbeatMs } from './recorder.ts';
 
 export interface ObservedMesh {
-  readonly objects: MeshObjects;
-  readonly observations: ObservationMirror;
+  readonly objects: ObjectsView;
+  readonly observations: ObservationsView;
   readonly retentionMs: number;
   isServed(node: string): boolean;
 }
@@ -23,11 +23,7 @@ export function isReporting(mesh: ObservedMesh, node: string, nowMs: number): bo
 }
 
 /** Returns true if a server has recently stored that the agent of a node is connected. Every server gives the same answer. */
-export function hasHeartbeat(
-  observations: ObservationMirror,
-  node: string,
-  nowMs: number,
-): boolean {
+export function hasHeartbeat(observations: ObservationsView, node: string, nowMs: number): boolean {
   const lastMs = observations.find('node', node)?.lastMs ?? -Infinity;
   return nowMs - lastMs <= 2.5 * heartbeatMs;
 }

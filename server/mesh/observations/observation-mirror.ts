@@ -20,6 +20,8 @@ interface Sighting {
 
 type Pending = Omit<ObservationUpdate, 'data'> & { readonly fact: Fact };
 
+export type ObservationsView = Pick<ObservationMirror, 'find' | 'all' | 'sync'>;
+
 /** The stored observations of a cluster, in memory. Writes are batched, and become visible only once they are read back from the database, as on other servers. */
 export class ObservationMirror {
   /** Whether the last `sync` failed, so that the rows may be outdated. */

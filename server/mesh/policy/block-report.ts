@@ -7,7 +7,7 @@ import {
 } from '../../../mesh/policy/decision.ts';
 import { portsText, type PortRange } from '../../../mesh/sidecar/sidecar.ts';
 import { mergeRanges } from '../../../mesh/webhook/pod-options.ts';
-import type { ClusterMesh } from '../cluster-mesh.ts';
+import type { MeshView } from '../mesh-view.ts';
 import type { Pod } from '../model/facts.ts';
 import { plainAccess } from '../report/pod-mesh-status.ts';
 import { findEnforcementGap } from './policy-status.ts';
@@ -15,7 +15,7 @@ import { findEnforcementGap } from './policy-status.ts';
 type Note = Readonly<Record<'cluster' | 'pod' | 'message', string>>;
 
 /** Says how far the present blocks have come, and where `spiffeId` can get around them. `isPending` is true if waiting may help. */
-export async function blockReport(meshes: readonly ClusterMesh[], spiffeId: string) {
+export async function blockReport(meshes: readonly MeshView[], spiffeId: string) {
   const [unreached, plaintext, holders]: [Note[], Note[], Note[]] = [[], [], []];
   let [acknowledged, isPending] = [0, false];
   for (const mesh of meshes) {
@@ -52,7 +52,7 @@ export async function blockReport(meshes: readonly ClusterMesh[], spiffeId: stri
 }
 
 /** Describes the ports on which both the pod and its enforcing policies accept some plaintext client; empty if there are none. */
-function plaintextPorts({ policies }: ClusterMesh, pod: Pod): string {
+function plaintextPorts({ policies }: MeshView, pod: Pod): string {
   const { namespace, labels, sidecar } = pod;
   const enforcing = selectPolicies(policies.of(namespace), labels).filter((one) => one.isEnforcing);
   if (sidecar === undefined || enforcing.length === 0 || findEnforcementGap(pod) !== undefined)
@@ -73,7 +73,7 @@ function plaintextPorts({ policies }: ClusterMesh, pod: Pod): string {
   return ports.length === 0 ? '' : `ports ${portsText(ports)}`;
 }
 
-function findGap({ sidecars }: ClusterMesh, pod: Pod) {
+function findGap({ sidecars }: MeshView, pod: Pod) {
   if (pod.sidecar?.protocol !== 1) return sidecars.findMissingBlocks(pod);
   return { reason: 'NotEnforced', message: 'the sidecar is too old for blocks; restart the pod' };
 }

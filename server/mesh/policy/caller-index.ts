@@ -31,6 +31,8 @@ export function referenceOf(caller: PolicyCaller, namespace: string): string {
 /** The reference of every caller that is named by the labels of its namespace. */
 const selectorReference = 'the namespaceSelector of a caller';
 
+export type CallersView = Readonly<Omit<CallerIndex, `set${string}` | 'entryChanged' | 'onChange'>>;
+
 /** Resolves the callers that policies name to the SPIFFE IDs that they have now. */
 export class CallerIndex {
   /** Called with each reference that may resolve differently than before. */

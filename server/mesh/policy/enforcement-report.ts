@@ -1,4 +1,4 @@
-import type { ClusterMesh } from '../cluster-mesh.ts';
+import type { MeshView } from '../mesh-view.ts';
 import { describeFindings, findingsOf } from './pod-findings.ts';
 import { findEnforcementGap, statusIn } from './policy-status.ts';
 
@@ -6,7 +6,7 @@ import { findEnforcementGap, statusIn } from './policy-status.ts';
  * Returns a `PolicyStatusResponse`; the empty namespace stands for all. It looks at the folders of manifests first, so
  * `enforced` is never true for an earlier content of theirs. Throws UNAVAILABLE while the cluster is not known.
  */
-export async function enforcementReport(mesh: ClusterMesh, namespace: string) {
+export async function enforcementReport(mesh: MeshView, namespace: string) {
   const { manifests, objects, policies, sidecars } = mesh;
   if (await manifests?.hasUnreadChanges())
     return { waiting: ['the server has not read the changed files yet'] };

@@ -1,6 +1,6 @@
 import { hostAndPort } from '../../../common/text/host-port.ts';
 import { plaintextCaller, type Access } from '../../../mesh/policy/decision.ts';
-import type { ClusterMesh } from '../cluster-mesh.ts';
+import type { MeshView } from '../mesh-view.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import type { Backend } from '../model/routes.ts';
 import { explainCall } from '../report/explain-call.ts';
@@ -11,7 +11,7 @@ import { judgePodCall } from './verdict.ts';
  * `seen` narrows the question on its port to one request.
  */
 export function explainWithPolicies(
-  mesh: ClusterMesh,
+  mesh: MeshView,
   from: Pod,
   to: Pod | Service,
   seen?: Pick<Access, 'port' | 'request'>,
@@ -57,7 +57,7 @@ function denialMessage({ outcome, message }: { outcome: string; message: string 
 }
 
 /** Returns the pods and ports that a route leads to. `explainCall` ends `via` with the address and port that are called. */
-function backendsOf({ objects, builder }: ClusterMesh, to: Pod | Service, via: string): Backend[] {
+function backendsOf({ objects, builder }: MeshView, to: Pod | Service, via: string): Backend[] {
   const isCalled = (address: string, port: number) =>
     via.endsWith(` ${hostAndPort(address, port)}`);
   const routes = (to.kind === 'service' ? [to] : objects.servicesOf(to)).flatMap((one) =>

@@ -1,7 +1,7 @@
 import type { Labels } from '../../../common/kube/kube-object.ts';
 import { allowsPort, type ResolvedRule } from '../../../mesh/policy/decision.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
-import type { ClusterMesh } from '../cluster-mesh.ts';
+import type { MeshView } from '../mesh-view.ts';
 import type { Pod } from '../model/facts.ts';
 import { workloadConnections } from '../observations/connections.ts';
 import { stableName, namespaceOf } from '../observations/fact.ts';
@@ -22,7 +22,7 @@ export interface ObservedWorkload {
 
 /** Returns the workloads of a namespace with their calls since `sinceMs`, sorted by name. */
 export function observedWorkloads(
-  mesh: Pick<ClusterMesh, 'objects' | 'observations'>,
+  mesh: Pick<MeshView, 'objects' | 'observations'>,
   namespace: string,
   sinceMs: number,
 ): ObservedWorkload[] {
@@ -58,7 +58,7 @@ export function observedWorkloads(
 
 /** Returns a warning if the workload declares ports that these rules open to no caller but itself, and that it never called. */
 export function findClosedPorts(
-  { objects }: Pick<ClusterMesh, 'objects'>,
+  { objects }: Pick<MeshView, 'objects'>,
   { pods, calls }: ObservedWorkload,
   rules: readonly ResolvedRule[],
 ): string | undefined {

@@ -1,13 +1,13 @@
 import { selectPolicies } from '../../../mesh/policy/decision.ts';
 import { meshLabel } from '../../../mesh/webhook/pod-spec.ts';
 import type { Pod, Service } from '../model/facts.ts';
-import type { MeshObjects } from '../model/mesh-objects.ts';
+import type { ObjectsView } from '../model/mesh-objects.ts';
 import { policyName } from './policy-set.ts';
 import type { Policy } from './resolve-policy.ts';
 
 /** Returns a warning for each part of a valid policy that does not do what it seems to. `pods` are those that it selects. */
 export function findMistakes(
-  objects: MeshObjects,
+  objects: ObjectsView,
   policy: Policy,
   pods: readonly Pod[],
   policiesOf: (namespace: string) => readonly Policy[],
@@ -27,7 +27,7 @@ function findStars({ rules }: Policy): string[] {
   );
 }
 
-function findServicePorts(objects: MeshObjects, { rules }: Policy, pods: readonly Pod[]): string[] {
+function findServicePorts(objects: ObjectsView, { rules }: Policy, pods: readonly Pod[]): string[] {
   const declared = pods.flatMap(({ ports }) => ports);
   const undeclared = new Set(rules.flatMap(({ ports }) => ports));
   for (const { port } of declared) undeclared.delete(port);

@@ -1,21 +1,18 @@
 import { matchesRequirements } from '../../../common/kube/label-selector.ts';
 import { anyAddress, plaintextCaller, ruleAllows, spansOf } from '../../../mesh/policy/decision.ts';
 import { portsText } from '../../../mesh/sidecar/sidecar.ts';
+import type { MeshView } from '../mesh-view.ts';
 import type { Pod } from '../model/facts.ts';
 import { findMissingBundle, foreignDomainsOf, type Federation } from '../model/federation.ts';
-import type { MeshObjects } from '../model/mesh-objects.ts';
 import { findDependencyPods, type ServerDependency } from '../model/server-dependencies.ts';
 import { describeFindings, findingsOf, type PodFinding } from './pod-findings.ts';
 import { findMistakes } from './policy-mistakes.ts';
-import type { PolicySet } from './policy-set.ts';
 import type { Policy } from './resolve-policy.ts';
-import { staleTableMessage, type SidecarStates } from './sidecar-states.ts';
+import { staleTableMessage } from './sidecar-states.ts';
 import { findClusterLimitWarning } from './size-limit.ts';
 
-export interface StatusMesh extends Federation {
-  readonly sidecars: SidecarStates;
-  readonly objects: MeshObjects;
-  readonly policies: PolicySet;
+export interface StatusMesh
+  extends Federation, Pick<MeshView, 'sidecars' | 'objects' | 'policies'> {
   readonly dependencies?: readonly ServerDependency[] | undefined;
 }
 

@@ -3,7 +3,7 @@ import { callersKey } from '../../../mesh/destinations/table.ts';
 import { withCallers, type CallerSet } from '../../../mesh/policy/compact-policy.ts';
 import type { ResolvedPolicy, ResolvedRule } from '../../../mesh/policy/decision.ts';
 import type { MeshPolicy, PolicyCaller } from '../../../mesh/policy/resource.ts';
-import { referenceOf, type CallerIndex } from './caller-index.ts';
+import { referenceOf, type CallersView } from './caller-index.ts';
 import { bytesOf, withinClusterLimit } from './size-limit.ts';
 
 /** A policy of either mode, with its callers resolved. */
@@ -26,7 +26,7 @@ interface SplitCallers {
 }
 
 /** Resolves the callers of a policy. A ClusterMeshPolicy lacks the accounts of the called namespace, which `inNamespace` adds. */
-export function resolvePolicy(policy: MeshPolicy, index: CallerIndex): Policy {
+export function resolvePolicy(policy: MeshPolicy, index: CallersView): Policy {
   const { namespace } = policy;
   const unresolved = new Set<string>();
   const splitRules = new Map<ResolvedRule, SplitCallers>();
@@ -59,7 +59,7 @@ export function inNamespace(
   policy: MeshPolicy,
   shared: Policy,
   namespace: string,
-  index: CallerIndex,
+  index: CallersView,
 ): Policy {
   if (namespace === policy.namespace) return shared;
   const unresolved = new Set(shared.unresolved);
@@ -78,7 +78,7 @@ export function inNamespace(
 function resolveCallers(
   callers: readonly PolicyCaller[],
   namespace: string,
-  index: CallerIndex,
+  index: CallersView,
   unresolved: Set<string>,
 ): SplitCallers {
   // Leaving blocked IDs out makes older agents refuse them too, wherever a policy selects the pod.

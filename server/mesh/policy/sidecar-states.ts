@@ -13,7 +13,7 @@ import {
   type SidecarState,
 } from '../../../mesh/xds/sidecar-report.ts';
 import type { Pod } from '../model/facts.ts';
-import type { MeshObjects } from '../model/mesh-objects.ts';
+import type { ObjectsView } from '../model/mesh-objects.ts';
 import { hasHeartbeat } from '../observations/coverage.ts';
 import { namespaceOf } from '../observations/fact.ts';
 import type { ObservationMirror } from '../observations/observation-mirror.ts';
@@ -21,7 +21,7 @@ import type { PolicySet } from './policy-set.ts';
 import type { Policy } from './resolve-policy.ts';
 
 interface Mesh {
-  readonly objects: MeshObjects;
+  readonly objects: ObjectsView;
   readonly observations: ObservationMirror;
   readonly policies: PolicySet;
   readonly builder: { readonly table: Table };

@@ -5,10 +5,16 @@ import { KubeApiError, type KubeClient } from '../../../common/kube/kube-client.
 import type { KubeObject } from '../../../common/kube/kube-object.ts';
 import { isJsonObject } from '../../../common/text/json-object.ts';
 import { clusterPoliciesPath, meshPoliciesPath } from '../../../mesh/policy/resource.ts';
+import type { PolicySet } from './policy-set.ts';
 import { clusterTally, statusIn, type StatusMesh, type Tally } from './policy-status.ts';
 import type { Policy } from './resolve-policy.ts';
+import type { SidecarStates } from './sidecar-states.ts';
 
-type Mesh = StatusMesh & { readonly updater: { readonly isRelisting: boolean } };
+type Mesh = StatusMesh & {
+  readonly policies: PolicySet;
+  readonly sidecars: SidecarStates;
+  readonly updater: { readonly isRelisting: boolean };
+};
 
 /** Writes the status of each policy whose stored status differs from the computed one. */
 export class StatusWriter {

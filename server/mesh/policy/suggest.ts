@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { selectPolicies } from '../../../mesh/policy/decision.ts';
 import { readPolicy } from '../../../mesh/policy/resource.ts';
 import { meshLabel } from '../../../mesh/webhook/pod-spec.ts';
-import type { ClusterMesh } from '../cluster-mesh.ts';
+import type { MeshView } from '../mesh-view.ts';
 import { foreignDomainsOf } from '../model/federation.ts';
 import { findClosedPorts, observedWorkloads, type ObservedWorkload } from './observed-workloads.ts';
 import { selectsAll } from './policy-mistakes.ts';
@@ -25,10 +25,7 @@ interface SuggestOptions {
 }
 
 /** Returns YAML documents. Those that select every pod come last, so that kubectl enforces them after the others. */
-export async function suggestPolicies(
-  mesh: ClusterMesh,
-  options: SuggestOptions,
-): Promise<string[]> {
+export async function suggestPolicies(mesh: MeshView, options: SuggestOptions): Promise<string[]> {
   const { namespace, sinceMs, signal } = options;
   const workloads = observedWorkloads(mesh, namespace, sinceMs);
   const ownerSelectors = await readOwnerSelectors(mesh.client, namespace, workloads, signal);
@@ -131,14 +128,14 @@ export async function suggestPolicies(
   ];
 }
 
-function hasValidSpec({ policies }: ClusterMesh, namespace: string, name: string): boolean {
+function hasValidSpec({ policies }: MeshView, namespace: string, name: string): boolean {
   const object = policies.findObject(namespace, name);
   return object !== undefined && readPolicy(object).errors.length === 0;
 }
 
 /** Labels and annotations are repeated, because `kubectl apply` would remove them. */
 function draftOf(
-  { policies }: ClusterMesh,
+  { policies }: MeshView,
   namespace: string,
   { name, isEnforcing }: Policy,
 ): PolicyDraft {
@@ -189,7 +186,7 @@ function isOnlyFor(
 }
 
 function warningsFor(
-  mesh: ClusterMesh,
+  mesh: MeshView,
   workload: ObservedWorkload,
   { metadata, podSelector, mode, rules }: PolicyDraft,
   policies: readonly Policy[],
@@ -221,7 +218,7 @@ function warningsFor(
 }
 
 /** A pod that has opted out of the mesh cannot enforce the policy, and would keep its status from ever saying so. */
-function defaultDeny({ objects }: ClusterMesh, namespace: string, name: string): PolicyDraft {
+function defaultDeny({ objects }: MeshView, namespace: string, name: string): PolicyDraft {
   const hasOptedOut = [...objects.podsByNamespace.of(namespace)].some(
     ({ labels }) => labels[meshLabel] === 'disabled',
   );

@@ -10,7 +10,7 @@ import {
 import { networkContains } from '../../../mesh/policy/networks.ts';
 import type { PolicyCaller } from '../../../mesh/policy/resource.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
-import type { ClusterMesh } from '../cluster-mesh.ts';
+import type { MeshView } from '../mesh-view.ts';
 import { stableName } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
 import type { ObservedWorkload } from './observed-workloads.ts';
@@ -19,7 +19,7 @@ import { flowText, requestRuleOf, type RuleDraft } from './policy-text.ts';
 import { accessOf, callerOf, decidingPolicies } from './verdict.ts';
 import { kindOf } from './workload-selector.ts';
 
-type Mesh = Pick<ClusterMesh, 'objects' | 'callers'>;
+type Mesh = Pick<MeshView, 'objects' | 'callers'>;
 
 interface RuleContext {
   readonly namespace: string;

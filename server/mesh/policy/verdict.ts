@@ -1,5 +1,4 @@
 import type { Labels } from '../../../common/kube/kube-object.ts';
-import type { TrustDomain } from '../../../common/spiffe/trust-domain.ts';
 import {
   anyAddress,
   plaintextCaller,
@@ -9,27 +8,22 @@ import {
 } from '../../../mesh/policy/decision.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
 import { requestOf } from '../../../mesh/connections/requests.ts';
+import type { MeshView } from '../mesh-view.ts';
 import type { Pod } from '../model/facts.ts';
 import { foreignDomainsOf } from '../model/federation.ts';
-import type { MeshObjects } from '../model/mesh-objects.ts';
 import { stableName, namespaceOf } from '../observations/fact.ts';
-import type { ObservationMirror } from '../observations/observation-mirror.ts';
 import type { Connection } from '../report/connection-log.ts';
-import type { CallerIndex } from './caller-index.ts';
 import { isDefaultDeny } from './policy-mistakes.ts';
 import { flowText, requestRuleOf } from './policy-text.ts';
-import { policyName, type PolicySet } from './policy-set.ts';
+import { policyName } from './policy-set.ts';
 import type { Policy } from './resolve-policy.ts';
 import { findEnforcementGap } from './policy-status.ts';
 
 /** The parts of a cluster's mesh that verdicts depend on. */
-export interface JudgedMesh {
-  readonly trustDomain: TrustDomain;
-  readonly policies: PolicySet;
-  readonly callers: CallerIndex;
-  readonly objects: MeshObjects;
-  readonly observations: ObservationMirror;
-}
+export type JudgedMesh = Pick<
+  MeshView,
+  'trustDomain' | 'policies' | 'callers' | 'objects' | 'observations'
+>;
 
 export interface PolicyVerdict {
   /** `would_deny`: only mode Audit, or a sidecar that cannot enforce, lets the call through. */

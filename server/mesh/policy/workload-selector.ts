@@ -1,7 +1,7 @@
 /** Chooses the label selector of a workload's suggested policy. It must also match the pods of the workload's next release. */
 import type { KubeObject, Labels } from '../../../common/kube/kube-object.ts';
 import { labelSelectorSchema, matchesLabels } from '../../../common/kube/label-selector.ts';
-import type { ClusterMesh } from '../cluster-mesh.ts';
+import type { MeshView } from '../mesh-view.ts';
 import type { ObservedWorkload } from './observed-workloads.ts';
 
 interface Selection {
@@ -14,7 +14,7 @@ interface Selection {
 
 /** Returns the selectors of the workloads' owners by workload. Those that the server may not list are missing. */
 export async function readOwnerSelectors(
-  client: ClusterMesh['client'],
+  client: MeshView['client'],
   namespace: string,
   workloads: readonly ObservedWorkload[],
   signal: AbortSignal,

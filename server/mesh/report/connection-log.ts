@@ -9,7 +9,7 @@ import {
 } from '../../../mesh/connections/connection-total.ts';
 import { RecentPods } from '../../../mesh/connections/recent-pods.ts';
 import type { Pod, Service } from '../model/facts.ts';
-import type { MeshObjects } from '../model/mesh-objects.ts';
+import type { ObjectsView } from '../model/mesh-objects.ts';
 
 interface End {
   readonly kind: 'pod' | 'service' | 'unknown';
@@ -51,11 +51,11 @@ export function isOutbound(outcome: string): boolean {
 
 /** The newest connections that agents reported to this server, pod by pod, with names in place of addresses. */
 export class ConnectionLog {
-  readonly #objects: MeshObjects;
+  readonly #objects: ObjectsView;
   /** By pod, so that one busy pod cannot push out the others. */
   readonly #pods = new RecentPods<Map<string, Connection>>(maxBytes);
 
-  constructor(objects: MeshObjects) {
+  constructor(objects: ObjectsView) {
     this.#objects = objects;
   }
 

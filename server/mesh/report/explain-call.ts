@@ -5,18 +5,14 @@ import { findPeers } from '../../../mesh/destinations/directory.ts';
 import { hostAndPort } from '../../../common/text/host-port.ts';
 import { scopeAnnotation } from '../../../mesh/webhook/pod-spec.ts';
 import { sshPort } from '../../../mesh/workload/workload.ts';
+import type { MeshView } from '../mesh-view.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import { findMissingBundle, foreignDomainsOf, type Federation } from '../model/federation.ts';
-import type { MeshObjects } from '../model/mesh-objects.ts';
+import type { ObjectsView } from '../model/mesh-objects.ts';
 import { findPlainCause, refusesPlain, type Backend, type Route } from '../model/routes.ts';
 import { maxPorts, overBudgetCause } from '../model/route-budget.ts';
-import type { TableBuilder } from '../model/table-builder.ts';
 
-interface Mesh extends Federation {
-  readonly objects: MeshObjects;
-  readonly builder: TableBuilder;
-  readonly socketBalancer: string | undefined;
-}
+type Mesh = Federation & Pick<MeshView, 'objects' | 'builder' | 'socketBalancer'>;
 
 interface Verdict {
   readonly outcome: 'mtls' | 'plain' | 'refused' | 'reset';
@@ -222,7 +218,7 @@ function readyBackends(backends: readonly Backend[]): readonly Backend[] {
   return ready.length > 0 ? ready : backends;
 }
 
-function plain(objects: MeshObjects, cause: string, backends: readonly Backend[]): Verdict {
+function plain(objects: ObjectsView, cause: string, backends: readonly Backend[]): Verdict {
   const strict = backends.find((backend) => refusesPlain(objects, backend));
   return strict === undefined
     ? { outcome: 'plain', message: cause }

@@ -1,7 +1,7 @@
 import { messageOf } from '../../../common/errors/spiffe-error.ts';
 import type { KubeObject } from '../../../common/kube/kube-object.ts';
 import { checkMesh } from '../check.ts';
-import type { ClusterMesh } from '../cluster-mesh.ts';
+import type { MeshView } from '../mesh-view.ts';
 import { findNodeProblems } from '../nodes/node-check.ts';
 import type { NamespaceFinding } from './finding.ts';
 import { namespaceFindings, refusedClients } from './namespace-findings.ts';
@@ -14,7 +14,7 @@ interface ServiceReference {
 
 /** Returns `namespaceFindings`, plus the findings that need requests to the API server. A collection that cannot be read becomes a note. */
 export async function checkNamespace(
-  mesh: ClusterMesh,
+  mesh: MeshView,
   namespace: string,
   signal: AbortSignal,
 ): Promise<NamespaceFinding[]> {
@@ -80,7 +80,7 @@ function quotaFindings({ metadata, spec }: KubeObject): NamespaceFinding[] {
 }
 
 async function installFindings(
-  { name, client, clock }: ClusterMesh,
+  { name, client, clock }: MeshView,
   signal: AbortSignal,
 ): Promise<NamespaceFinding[]> {
   const findings = await checkMesh(name, client, clock.now(), signal);
@@ -96,7 +96,7 @@ async function installFindings(
 
 /** Checks the nodes on which the namespace's pods run now. */
 async function nodeFindings(
-  { client, objects }: ClusterMesh,
+  { client, objects }: MeshView,
   namespace: string,
   signal: AbortSignal,
 ): Promise<NamespaceFinding[]> {

@@ -1,5 +1,5 @@
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
-import type { ClusterMesh } from '../cluster-mesh.ts';
+import type { MeshView } from '../mesh-view.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import { overBudgetCause } from '../model/route-budget.ts';
 import { findDependencyPods } from '../model/server-dependencies.ts';
@@ -10,7 +10,7 @@ import type { NamespaceFinding } from './finding.ts';
 import { poolingFindings } from './pooling-findings.ts';
 
 /** Returns what the label sigil/mesh would change in a namespace, using only the server's in-memory state. */
-export function namespaceFindings(mesh: ClusterMesh, namespace: string): NamespaceFinding[] {
+export function namespaceFindings(mesh: MeshView, namespace: string): NamespaceFinding[] {
   if (findNamespaceExemption(mesh.objects, namespace) !== undefined) {
     return [
       {
@@ -35,7 +35,7 @@ export function namespaceFindings(mesh: ClusterMesh, namespace: string): Namespa
 
 /** Returns a finding for each chosen workload without which the server cannot start. */
 export function dependencyFindings(
-  mesh: ClusterMesh,
+  mesh: MeshView,
   isChosen: (pod: Pod) => boolean,
 ): NamespaceFinding[] {
   const chosen = [...findDependencyPods(mesh)].filter(([pod]) => isChosen(pod));
@@ -45,7 +45,7 @@ export function dependencyFindings(
 
 /** Returns a finding if strict mode would refuse plaintext `clients` at target ports of a Service; by default at any. */
 export function refusedClients(
-  mesh: ClusterMesh,
+  mesh: MeshView,
   service: Service,
   clients: string,
   targets: readonly (number | string)[] = service.ports.map(({ target }) => target),
@@ -73,7 +73,7 @@ export function refusedClients(
   ];
 }
 
-function podFindings({ objects }: ClusterMesh, pod: Pod): NamespaceFinding[] {
+function podFindings({ objects }: MeshView, pod: Pod): NamespaceFinding[] {
   const subject = pod.workload;
   if (pod.exemption !== undefined) {
     const message = `gets no sidecar, because ${pod.exemption}`;
@@ -118,7 +118,7 @@ function podFindings({ objects }: ClusterMesh, pod: Pod): NamespaceFinding[] {
   return findings;
 }
 
-function serviceFindings(mesh: ClusterMesh, service: Service): NamespaceFinding[] {
+function serviceFindings(mesh: MeshView, service: Service): NamespaceFinding[] {
   if (mesh.builder.isOverBudget(service)) {
     const fix = 'use fewer ports or service accounts, or move Services to another namespace';
     return [{ breaks: 'strict', subject: `Service ${service.key}`, message: overBudgetCause, fix }];
@@ -133,7 +133,7 @@ function serviceFindings(mesh: ClusterMesh, service: Service): NamespaceFinding[
   ];
 }
 
-function trafficFindings(mesh: ClusterMesh, namespace: string): NamespaceFinding[] {
+function trafficFindings(mesh: MeshView, namespace: string): NamespaceFinding[] {
   const nowMs = mesh.clock.now();
   const callers = observedWorkloads(mesh, namespace, nowMs - recentMs).flatMap(({ name, calls }) =>
     calls.flatMap(({ outcome, from, to, port, last_seen_ms: lastMs }): NamespaceFinding[] => {
@@ -169,7 +169,7 @@ function trafficFindings(mesh: ClusterMesh, namespace: string): NamespaceFinding
   return [...callers, ...gaps];
 }
 
-function wouldRefusePlaintext({ objects }: ClusterMesh, pod: Pod, port: number): boolean {
+function wouldRefusePlaintext({ objects }: MeshView, pod: Pod, port: number): boolean {
   const open = pod.openPorts ?? objects.namespaces.get(pod.namespace)?.openPorts ?? [];
   return pod.exemption === undefined && !hasPort(open, port);
 }

@@ -1,7 +1,7 @@
 import { portsText, type MeshMode } from '../../../mesh/sidecar/sidecar.ts';
 import { mergeRanges } from '../../../mesh/webhook/pod-options.ts';
 import type { Pod } from '../model/facts.ts';
-import type { MeshObjects } from '../model/mesh-objects.ts';
+import type { ObjectsView } from '../model/mesh-objects.ts';
 import { findMode, isSystemNamespace, meshLabel } from '../../../mesh/webhook/pod-spec.ts';
 import { webhookName } from '../../../mesh/webhook/trust.ts';
 
@@ -22,7 +22,7 @@ export interface PodMeshStatus {
 }
 
 interface MeshContext {
-  readonly objects: MeshObjects;
+  readonly objects: ObjectsView;
   readonly callers: { readonly blocked: ReadonlySet<string> };
   /** The version of this server. */
   readonly version: string;
@@ -98,7 +98,7 @@ export function findMeshStatus(mesh: MeshContext, pod: Pod): PodMeshStatus | und
 }
 
 /** Returns the mode that a new copy of the pod would get. Its own label counts only in a labelled namespace. */
-export function wantedMode({ namespaces }: MeshObjects, pod: Pod): MeshMode | undefined {
+export function wantedMode({ namespaces }: ObjectsView, pod: Pod): MeshMode | undefined {
   if (pod.isExternal) return pod.sidecar?.mode;
   const ofNamespace = namespaces.get(pod.namespace)?.mode;
   return ofNamespace && (findMode(pod.labels) ?? ofNamespace);
@@ -112,7 +112,7 @@ export function plainAccess({ sidecar }: Pod): string {
 }
 
 /** Returns the UDP and SCTP ports that the pod declares or that its Services lead to. No sidecar sees their traffic. */
-export function unprotectedPorts(objects: MeshObjects, pod: Pod): string[] {
+export function unprotectedPorts(objects: ObjectsView, pod: Pod): string[] {
   return [...new Set([pod, ...objects.servicesOf(pod)].flatMap(({ otherPorts }) => otherPorts))]
     .slice(0, maxListedPorts)
     .sort();
@@ -120,7 +120,7 @@ export function unprotectedPorts(objects: MeshObjects, pod: Pod): string[] {
 
 /** Returns why no pod of a namespace gets a sidecar, whatever its label. */
 export function findNamespaceExemption(
-  { services }: MeshObjects,
+  { services }: ObjectsView,
   name: string,
 ): string | undefined {
   return isSystemNamespace(name) || services.has(`${name}/${webhookName}`)

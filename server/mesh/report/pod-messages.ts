@@ -1,5 +1,5 @@
 import { selectPolicies } from '../../../mesh/policy/decision.ts';
-import type { ClusterMesh } from '../cluster-mesh.ts';
+import type { MeshView } from '../mesh-view.ts';
 import type { Pod } from '../model/facts.ts';
 import { knownConnections } from '../observations/connections.ts';
 import { findEnforcementGap, findOpenStart } from '../policy/policy-status.ts';
@@ -8,7 +8,7 @@ import { plainAccess, unprotectedPorts, wantedMode } from './pod-mesh-status.ts'
 import { policyVersions } from './policy-versions.ts';
 
 /** Returns a `MeshPod` message for each pod that is in the mesh or should be; the empty namespace stands for all. */
-export async function podMessages(mesh: ClusterMesh, namespace: string) {
+export async function podMessages(mesh: MeshView, namespace: string) {
   const losses = await mesh.kernelLosses();
   const hiding = knownConnections(
     mesh,
@@ -40,7 +40,7 @@ export async function podMessages(mesh: ClusterMesh, namespace: string) {
     }));
 }
 
-function findPolicyWarning({ policies, sidecars }: ClusterMesh, pod: Pod): string | undefined {
+function findPolicyWarning({ policies, sidecars }: MeshView, pod: Pod): string | undefined {
   if (
     !selectPolicies(policies.of(pod.namespace), pod.labels).some(({ isEnforcing }) => isEnforcing)
   )

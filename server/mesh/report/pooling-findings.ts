@@ -1,5 +1,5 @@
 import { poolAnnotation } from '../../../mesh/webhook/pod-spec.ts';
-import type { ClusterMesh } from '../cluster-mesh.ts';
+import type { MeshView } from '../mesh-view.ts';
 import type { Service } from '../model/facts.ts';
 import type { Backend } from '../model/routes.ts';
 import type { NamespaceFinding } from './finding.ts';
@@ -8,7 +8,7 @@ import type { NamespaceFinding } from './finding.ts';
 const manyConnections = 1_000;
 
 /** Returns the HTTP ports of a namespace's Services that pooling would make cheaper, and the mistakes in their annotations. */
-export function poolingFindings(mesh: ClusterMesh, namespace: string): NamespaceFinding[] {
+export function poolingFindings(mesh: MeshView, namespace: string): NamespaceFinding[] {
   const counts = new Map<string, number>();
   const calls = mesh.connections.list(
     ({ outcome, to }) => outcome === 'mtls' && to.name.startsWith(`${namespace}/`),

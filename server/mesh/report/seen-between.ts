@@ -1,6 +1,6 @@
 import { isPrivate } from '../../../mesh/connections/private-address.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
-import type { ClusterMesh } from '../cluster-mesh.ts';
+import type { MeshView } from '../mesh-view.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import { knownConnections } from '../observations/connections.ts';
 import { gapsOf, isReporting, type Gap } from '../observations/coverage.ts';
@@ -11,7 +11,7 @@ type End = Connection['from'];
 
 /** Returns every connection that is or may be from `callers` to `called`, and why some may be missing. */
 export function seenBetween(
-  mesh: ClusterMesh,
+  mesh: MeshView,
   callers: readonly Pod[],
   called: readonly (Pod | Service)[],
   nowMs: number,
