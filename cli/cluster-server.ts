@@ -14,6 +14,8 @@ interface ClusterChoice {
   readonly sigilNamespace: string;
   /** True in the folder of a Compose project, where the user may not expect the cluster. */
   readonly isBesideCompose: boolean;
+  /** True if the command changes something, and so always names its target. */
+  readonly isChange?: boolean;
   /** Also accepts a server that runs but is not ready, because it can say why. */
   readonly mayBeUnready?: boolean;
 }
@@ -30,7 +32,7 @@ export async function findClusterServer(choice: ClusterChoice, io: CliIo): Promi
   const pod = { name: server.metadata.name, namespace: server.metadata.namespace ?? '' };
   const isContextOpen =
     choice.context === '' && (cluster.hasOtherContexts || choice.isBesideCompose);
-  if (isContextOpen || pod.namespace !== (named || usualNamespace))
+  if (choice.isChange || isContextOpen || pod.namespace !== (named || usualNamespace))
     io.stderr.write(`Using ${pod.namespace}/${pod.name} in context ${cluster.context}.\n`);
   return {
     namespace: cluster.namespace,

@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
 import { delimiter, join } from 'node:path';
+import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { meshCommands } from '../server/cli/mesh/mesh-commands.ts';
 import { runCaptured } from '../testkit/cli-fixture.ts';
-import { freePort } from '../testkit/network/free-port.ts';
 import { temporaryFolder } from '../testkit/temporary-folder.ts';
-import { loadCommands, withFlagsLast } from './commands.ts';
+import { loadCommands, runSigil, withFlagsLast } from './commands.ts';
 import { remoteCommand } from './server-commands.ts';
 import type { Server } from './server.ts';
 
@@ -66,6 +68,20 @@ test('sigil refuses a missing name and an invalid value before it reaches a serv
   assert.match((await runWith(echo, 'prove a b -wait soon')).err, /^invalid value "soon"/);
 });
 
+test('sigil prints requested help and its version on standard output, and the usage after a mistake on standard error', async () => {
+  const streamsOf = async (line: string) => {
+    const used = new Set<string>();
+    const stream = (name: string) => ({ write: () => used.add(name) });
+    const io = { env: {}, stdin: Readable.from([]), stdout: stream('out'), stderr: stream('err') };
+    await runSigil(line.split(' '), io);
+    return [...used].join();
+  };
+  for (const line of ['--version', '--help', 'help explain', 'policy -h', 'status --help'])
+    assert.equal(await streamsOf(line), 'out', line);
+  for (const line of ['policy', 'nothing', 'help nothing', 'status --nothing'])
+    assert.equal(await streamsOf(line), 'err', line);
+});
+
 test('sigil names both versions when the server lacks a flag', async () => {
   const old = meshCommands.map((one) => ({ ...one, flags: {} }));
   const run: Server['run'] = async (words, { stderr }) => {
@@ -76,9 +92,12 @@ test('sigil names both versions when the server lacks a flag', async () => {
   assert.match((await runWith(run, 'status')).err, /^Error: this is sigil 9.0, .* is 1 and .*\n$/);
 });
 
-test('sigil merges kubeconfig files as kubectl does, and says in one sentence why it reaches no cluster', async () => {
+test('sigil merges kubeconfig files as kubectl does, and says in one sentence why it reaches no cluster', async (t) => {
   const folder = temporaryFolder();
-  const server = `https://127.0.0.1:${await freePort()}`;
+  const listener = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  t.after(() => listener.close());
+  await once(listener, 'listening');
+  const server = `https://127.0.0.1:${(listener.address() as AddressInfo).port}`;
   const paths = ['first', 'second'].map((name) => {
     const config = {
       'current-context': name,

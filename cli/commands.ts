@@ -10,7 +10,7 @@ const version = versionAbove(import.meta.url);
 
 /** Runs a command line of `sigil`, and resolves with the exit code. */
 export async function runSigil(argv: readonly string[], io: CliIo): Promise<number> {
-  const program = { name: 'sigil', version, io };
+  const program = { name: 'sigil', version, io, helpStream: 'stdout' } as const;
   const [first, ...words] = argv;
   // The words are Compose's, so they bypass the parser of flags.
   if (first === 'compose' && words[0] !== 'generate')

@@ -1,7 +1,8 @@
 import type { CliIo } from '../common/cli/command.ts';
 import { stringFlag, type FlagValues } from '../common/cli/flags.ts';
 import { SpiffeError } from '../common/errors/spiffe-error.ts';
-import { findComposeFolder, findComposeServer } from './compose/compose-server.ts';
+import { findComposeFolder } from './compose/choose-project.ts';
+import { findComposeServer } from './compose/compose-server.ts';
 import type { Server } from './server.ts';
 
 export const serverFlags = {
@@ -13,7 +14,7 @@ export const serverFlags = {
   project: stringFlag('The Compose project; by default the one that runs from this folder'),
 };
 
-type ServerChoice = FlagValues<typeof serverFlags>;
+type ServerChoice = FlagValues<typeof serverFlags> & { readonly isChange?: boolean };
 
 /** Returns the server of the Compose project in this folder, or else that of the cluster. A flag decides instead. */
 export async function findServer(choice: ServerChoice, io: CliIo): Promise<Server> {
@@ -23,7 +24,7 @@ export async function findServer(choice: ServerChoice, io: CliIo): Promise<Serve
 /** Returns the server of the chosen Compose project, or undefined if the choice is a cluster. */
 export async function findProject(choice: ServerChoice, io: CliIo) {
   if (choice.context + choice.kubeconfig + choice.sigilNamespace === '')
-    return findComposeServer(choice.project, io);
+    return findComposeServer(choice, io);
   refuseProject(choice);
   return undefined;
 }

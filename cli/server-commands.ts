@@ -24,7 +24,9 @@ export function serverCommands(version: string): Command[] {
   return [
     ...meshCommands.map((one) => {
       const path = one.path.slice(1) as [string, ...string[]];
-      return remoteCommand({ ...one, path }, one.path, findServer, version);
+      const isChange = /^(un)?block$/.test(path[0]);
+      const find: typeof findServer = (choice, io) => findServer({ ...choice, isChange }, io);
+      return remoteCommand({ ...one, path }, one.path, find, version);
     }),
     remoteCommand(
       check,

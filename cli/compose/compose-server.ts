@@ -1,56 +1,27 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { statSync } from 'node:fs';
+import { basename } from 'node:path';
 import { exitCodes, type CliIo } from '../../common/cli/command.ts';
 import { systemClock } from '../../common/clock/clock.ts';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { docker, type Environment } from '../../mesh/compose/docker.ts';
 import { namespaceLabel } from '../../mesh/compose/override.ts';
-import { defaultFiles, isFile, isGenerated } from '../../mesh/compose/project-files.ts';
+import { isFile, isGenerated } from '../../mesh/compose/project-files.ts';
 import { kubernetesName } from '../../mesh/compose/service-workload.ts';
 import { findConsoleLink, type Server } from '../server.ts';
+import { chooseProject, type ProjectChoice } from './choose-project.ts';
 
-/** Returns the nearest folder, from `folder` upwards, that has a Compose project or the traces of a meshed one. */
-export function findComposeFolder(folder = resolve()): string | undefined {
-  if (wasMeshed(folder) || defaultFiles(folder).some((file) => dirname(file) === folder))
-    return folder;
-  return dirname(folder) === folder ? undefined : findComposeFolder(dirname(folder));
-}
-
-/**
- * Returns the server of the named project, or of the one in this folder. Returns undefined if the folder has no meshed project.
- * Throws NOT_FOUND for one that is stopped, so that a command meant for it never reaches a cluster.
- */
+/** Returns the server of the project that `chooseProject` finds, and throws as that does. */
 export async function findComposeServer(
-  named: string,
+  choice: ProjectChoice,
   io: CliIo,
 ): Promise<(Server & { readonly project: string }) | undefined> {
   const { env } = io;
-  const folder = findComposeFolder();
-  if (named === '' && folder === undefined) return undefined;
-  const isExpected = named !== '' || (folder !== undefined && wasMeshed(folder));
-  const all = await containersOf('sigil-server', env).catch((error: unknown) => {
-    if (isExpected) throw error;
-    return [];
-  });
-  const found = all.filter((one) =>
-    named === '' ? isSameFolder(one.folder, folder) : one.project === named,
-  );
-  const server = found.find(({ project }) => project === env['COMPOSE_PROJECT_NAME']) ?? found[0];
-  if (server === undefined) {
-    if (!isExpected) return undefined;
-    throw new SpiffeError(
-      'NOT_FOUND',
-      `the mesh of the Compose project ${named || `in ${folder}`} is not running; start it with "sigil compose up --wait", or choose a cluster with --context`,
-    );
-  }
-  if (found.length > 1 && server.project !== env['COMPOSE_PROJECT_NAME'])
-    throw new SpiffeError(
-      'INVALID_ARGUMENT',
-      `the projects ${found.map(({ project }) => project).join(', ')} run from this folder; choose one with --project`,
-    );
-  if (named === '') io.stderr.write(`Using the Compose project ${server.project}.\n`);
+  const server = await chooseProject(choice, env, (ms) => containersOf('sigil-server', env, ms));
+  if (server === undefined) return undefined;
+  if (choice.project === '' || choice.isChange)
+    io.stderr.write(`Using the Compose project ${server.project}.\n`);
   for (const warning of staleFileWarnings(server.files.split(',')))
     io.stderr.write(`Warning: ${warning}.\n`);
   return {
@@ -94,7 +65,7 @@ async function consoleLink(project: string, env: Environment): Promise<string> {
 }
 
 /** Lists the running containers of a service, in all projects. */
-export async function containersOf(service: string, env: Environment) {
+export async function containersOf(service: string, env: Environment, timeoutMs = 30_000) {
   const label = (name: string) => `(.Label "${name}")`;
   const fields = {
     id: '.ID',
@@ -107,7 +78,7 @@ export async function containersOf(service: string, env: Environment) {
   const members = Object.entries(fields).map(([key, value]) => `"${key}":{{json ${value}}}`);
   const filter = `--filter=label=com.docker.compose.service=${service}`;
   const words = ['ps', filter, `--format={ ${members.join()} }`];
-  const { stdout } = await docker({ words, env, timeoutMs: 30_000 });
+  const { stdout } = await docker({ words, env, timeoutMs });
   return (stdout.match(/.+/g) ?? []).map(
     (line) => JSON.parse(line) as Record<keyof typeof fields, string>,
   );
@@ -123,19 +94,4 @@ function staleFileWarnings(files: readonly string[]): string[] {
       (file) =>
         `${basename(file)} is newer than ${basename(generated)}, so a new service or port may be missing from the mesh; generate again, or use "sigil compose"`,
     );
-}
-
-function wasMeshed(folder: string): boolean {
-  const hasSettings = (file: string) =>
-    dirname(file) === folder &&
-    isFile(file) &&
-    /^[^#\n]*\bx-sigil-mesh["']?\s*:/m.test(readFileSync(file, 'utf8'));
-  return (
-    ['sigil-policies', 'compose.sigil.yaml'].some((name) => existsSync(join(folder, name))) ||
-    defaultFiles(folder).some(hasSettings)
-  );
-}
-
-function isSameFolder(one: string, other = ''): boolean {
-  return existsSync(one) && existsSync(other) && realpathSync(one) === realpathSync(other);
 }

@@ -23,6 +23,8 @@ interface Program {
   readonly commands: readonly Command[];
   /** Called only when help is printed. */
   readonly loadGuide?: () => Promise<Guide>;
+  /** Where requested help and the version go. The default is SPIRE's, standard error. */
+  readonly helpStream?: 'stdout' | 'stderr';
   /** The arguments after the runtime and the script. */
   readonly argv: readonly string[];
   readonly io: CliIo;
@@ -30,14 +32,14 @@ interface Program {
 
 /**
  * Runs the command that `argv` names and resolves with the exit code. Never throws for a user or
- * server error. As in SPIRE 1.15, usage errors and failures exit with 1, an unknown command exits
- * with 127, and help and version go to standard error.
+ * server error. As in SPIRE 1.15, usage errors and failures exit with 1, and an unknown command
+ * exits with 127.
  */
 export async function runCli(program: Program): Promise<number> {
-  const { commands, io, name, version } = program;
+  const { commands, io, name, version, helpStream = 'stderr' } = program;
   const [first] = program.argv;
   if (first !== undefined && /^(--?version|-v)$/.test(first)) {
-    io.stderr.write(`${version}\n`);
+    io[helpStream].write(`${version}\n`);
     return exitCodes.ok;
   }
   const argv = first === 'help' ? [...program.argv.slice(1), '-h'] : program.argv;
@@ -50,11 +52,14 @@ export async function runCli(program: Program): Promise<number> {
   const command = commands.find((candidate) => candidate.path.join(' ') === path.join(' '));
   if (command !== undefined) {
     const usage = async () => commandUsage(await helpContext(), command);
-    return runCommand(command, argv.slice(path.length), io, usage);
+    return runCommand(command, argv.slice(path.length), program, usage);
   }
   const context = await helpContext();
-  io.stderr.write(unknownCommandText(argv, path, context) + groupUsage(context, path));
-  if (asksForHelp(argv[path.length])) return exitCodes.ok;
+  const isRequested = asksForHelp(argv[path.length]);
+  io[isRequested ? helpStream : 'stderr'].write(
+    unknownCommandText(argv, path, context) + groupUsage(context, path),
+  );
+  if (isRequested) return exitCodes.ok;
   return path.length === 0 ? exitCodes.unknownCommand : exitCodes.failed;
 }
 
@@ -65,13 +70,13 @@ function asksForHelp(word: string | undefined): boolean {
 async function runCommand(
   command: Command,
   words: readonly string[],
-  io: CliIo,
+  { io, helpStream = 'stderr' }: Program,
   usage: () => Promise<string>,
 ): Promise<number> {
   try {
     const parsed = parseFlags(command, words);
     if (parsed === undefined) {
-      io.stderr.write(await usage());
+      io[helpStream].write(await usage());
       return exitCodes.ok;
     }
     // The values stay out of the warning, because one may be a token.
