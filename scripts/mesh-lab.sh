@@ -5,14 +5,6 @@ set -euo pipefail
 here=$(dirname "${BASH_SOURCE[0]}")
 export PATH="$PATH:/usr/sbin"
 
-missing=()
-for pair in nft:nftables ip:iproute2 jq:jq busybox:busybox-static curl:curl haproxy:haproxy systemctl:systemd; do
-  command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}")
-done
-if [ ${#missing[@]} != 0 ]; then
-  bash "$here/may-install.sh" "${missing[*]}"
-  bash "$here/apt-get.sh" update >&2
-  bash "$here/apt-get.sh" install -y --no-install-recommends "${missing[@]}" >&2
-fi
+bash "$here/apt-install.sh" nft:nftables ip:iproute2 jq busybox:busybox-static curl haproxy systemctl:systemd
 bash "$here/setup-envoy.sh" >/dev/null
 exec unshare --net "$@"

@@ -4,7 +4,7 @@
 #   setup-docker.sh COMMAND [ARGUMENT …]     for example: setup-docker.sh bash
 #
 # A reachable engine (DOCKER_HOST, the current context or /var/run/docker.sock) is used as it is. Otherwise, as root on
-# Debian, this installs docker.io and starts it for the command only. That engine has its own sockets and its own
+# Debian or Ubuntu, this installs docker.io and starts it for the command only. That engine has its own sockets and its own
 # network, mount and PID namespaces, so ports, bridges, firewall rules and processes end with the command. Containers
 # reach the outside through slirp4netns. Images and build layers stay in the per-user cache, so only one command runs at
 # a time. If `docker compose` is missing, Compose comes from conda-forge or from its Go module.
@@ -22,8 +22,9 @@ fail() {
   exit 1
 }
 
+# engine_answers [SECONDS]
 engine_answers() {
-  command -v docker >/dev/null && timeout 60 docker version --format '{{.Server.Version}}' >/dev/null 2>&1
+  command -v docker >/dev/null && timeout "${1:-60}" docker version --format '{{.Server.Version}}' >/dev/null 2>&1
 }
 
 # Debian 12 has no package of Compose v2. One caller installs or builds it, the others wait.
@@ -78,22 +79,25 @@ use_compose() {
 }
 
 install_engine() {
-  local program missing=
-  for program in dockerd containerd runc iptables ip slirp4netns; do
-    command -v "$program" >/dev/null || missing=1
+  # Only what is missing: docker.io and containerd conflict with the packages of Docker Inc., which GitHub's runners have.
+  local pair missing='' tools=(dockerd:docker.io containerd runc iptables ip:iproute2 slirp4netns)
+  # Where the kernel has AppArmor, Docker starts no container without loading a profile.
+  ! grep -qs Y /sys/module/apparmor/parameters/enabled || tools+=(apparmor_parser:apparmor)
+  for pair in "${tools[@]}"; do
+    command -v "${pair%:*}" >/dev/null || missing=1
   done
   [ -n "$missing" ] || return 0
   bash "$(dirname "${BASH_SOURCE[0]}")/may-install.sh" Docker
   [ "$(id -u)" = 0 ] || fail "no Docker engine answers, and only root can install one"
   command -v apt-get >/dev/null || fail "no Docker engine answers, and there is no apt-get to install one with"
-  echo "setup-docker: installing docker.io from Debian" >&2
+  echo "setup-docker: installing the packages of Docker" >&2
   # Its service must not start: the engine runs for the command only.
   local policy=/usr/sbin/policy-rc.d
   [ -e "$policy" ] || printf '#!/bin/sh\nexit 101\n# setup-docker\n' >"$policy"
   chmod +x "$policy"
-  bash "$(dirname "${BASH_SOURCE[0]}")/apt-get.sh" update -qq >&2
-  DEBIAN_FRONTEND=noninteractive bash "$(dirname "${BASH_SOURCE[0]}")/apt-get.sh" install -y -qq --no-install-recommends \
-    docker.io containerd runc iptables iproute2 slirp4netns >/dev/null
+  bash "$(dirname "${BASH_SOURCE[0]}")/apt-install.sh" "${tools[@]}"
+  # Debian 13 has the client in a package of its own.
+  bash "$(dirname "${BASH_SOURCE[0]}")/apt-install.sh" docker:docker-cli
   if grep -q '^# setup-docker$' "$policy"; then rm "$policy"; fi
 }
 
@@ -121,7 +125,8 @@ supervise() {
     until [ -e "$state/wanted" ]; do sleep 0.1; done
     (
       export LISTEN_FDS=1 LISTEN_PID=$BASHPID
-      exec dockerd --host fd:// --data-root "$cache/data" --exec-root "$state/exec" \
+      # The driver `systemd` would give the machine's systemd the PIDs of another namespace.
+      exec dockerd --config-file "$state/daemon.json" --exec-opt native.cgroupdriver=cgroupfs --host fd:// --data-root "$cache/data" --exec-root "$state/exec" \
         --pidfile "$state/dockerd.pid" --live-restore >>"$state/dockerd.log" 2>&1 </dev/null
     ) || true
   done
@@ -131,7 +136,7 @@ supervise() {
 # which slirp4netns needs to connect the engine's namespace to the outside.
 connect() {
   local state=$1 engine
-  unshare --net bash "${BASH_SOURCE[0]}" --inside "$@" <&0 &
+  unshare --net --mount bash "${BASH_SOURCE[0]}" --inside "$@" <&0 &
   engine=$!
   exec 3>&-
   until [ -e "$state/isolated" ]; do sleep 0.05; done
@@ -154,10 +159,18 @@ inside() {
   touch "$state/isolated"
   until ip -brief address show dev tap0 2>/dev/null | grep -q 10.0.2; do sleep 0.05; done
   export DOCKER_HOST="unix://$state/docker.sock" SIGIL_DOCKERD="$state/dockerd"
+  # The engine must use neither the machine's settings nor its containerd, which runs outside these namespaces.
+  echo '{}' >"$state/daemon.json"
+  [ ! -d /run/containerd ] || mount -t tmpfs tmpfs /run/containerd
+  # A resolver on the machine's loopback, such as systemd-resolved, is reachable only through slirp4netns.
+  if grep -qs '^nameserver 127\.0\.0\.53' /etc/resolv.conf; then
+    echo 'nameserver 10.0.2.3' >"$state/resolv.conf"
+    mount --bind "$state/resolv.conf" /etc/resolv.conf
+  fi
   supervise &
   exec 3>&-
   "$SIGIL_DOCKERD" start
-  engine_answers || fail "the engine did not start: $(tail -n 5 "$state/dockerd.log")"
+  engine_answers 300 || fail "the engine did not start: $(tail -n 5 "$state/dockerd.log")"
   tidy >/dev/null
   use_compose
   local status=0

@@ -54,7 +54,7 @@ export class Drill {
   }
 
   async stop(): Promise<void> {
-    this.#setSecondNode('THAWED');
+    this.#setSecondNode('thaw');
     await this.sigil.stop();
   }
 
@@ -179,11 +179,11 @@ export class Drill {
     const stopServer =
       'kill -STOP $(pgrep -x kubelet); kill -9 $(pgrep -f "[r]un -config /etc/sigil/server.conf")';
     if (isPoweredOff) this.#onSecondNode(stopServer);
-    this.#setSecondNode('FROZEN');
+    this.#setSecondNode('freeze');
   }
 
   async returnNode(): Promise<void> {
-    this.#setSecondNode('THAWED');
+    this.#setSecondNode('thaw');
     this.#onSecondNode('kill -CONT $(pgrep -x kubelet)');
     await this.sh('ip link set node2 up');
   }
@@ -232,11 +232,9 @@ export class Drill {
     execFileSync(this.sigil.cluster.nodes[1]?.nsexec ?? assert.fail(), ['bash', '-ec', script]);
   }
 
-  #setSecondNode(state: 'FROZEN' | 'THAWED'): void {
-    const [freezer] =
-      /.*\/freezer\/.*/.exec(readFileSync(this.#path('n2/cgroups'), 'utf8')) ??
-      assert.fail('no freezer');
-    writeFileSync(join(freezer, 'freezer.state'), state);
+  #setSecondNode(action: 'freeze' | 'thaw'): void {
+    const script = join(import.meta.dirname, '../kubernetes/cluster/cgroup.sh');
+    execFileSync(script, [this.#path('n2'), action]);
   }
 
   /** Either node can mount these, like the network disks of a cloud. */

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { text } from 'node:stream/consumers';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { spawnOn, type Deployment } from './deployment.ts';
 
@@ -68,6 +69,7 @@ export function assertNoFailedRequests(report: LoadReport): void {
  * the kubelet reports it as the pod's request, and the scheduler would preempt the pod.
  */
 async function setCpuWeight({ cluster }: Deployment, weight: number): Promise<void> {
-  const script = `echo ${weight} | tee /sys/fs/cgroup/cpu*/cpu.shares`;
-  for (const { nsexec } of cluster.nodes) await promisify(execFile)(nsexec, ['sh', '-c', script]);
+  const script = join(import.meta.dirname, 'cluster/cgroup.sh');
+  for (const { nsexec } of cluster.nodes)
+    await promisify(execFile)(script, [dirname(nsexec), 'shares', String(weight)]);
 }

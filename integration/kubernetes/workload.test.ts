@@ -148,9 +148,11 @@ suite(
       const forger = lines.find((line) => nameOf(line) === 'forger/forger');
       const nsexec = cluster.node.nsexec;
       const script = `
-      victim=$(sed -n 's/^[0-9]*:memory:\\/kubepods\\/[a-z]*\\///p' /proc/${String(victim?.pid)}/cgroup)
-      own=$(sed -n 's/^[0-9]*:memory://p' /proc/${String(forger?.pid)}/cgroup)
-      for hierarchy in $(sed -n 's/^[0-9]*:\\([a-z_,=]*\\):\\/kubepods.*/\\1/p' /proc/${String(forger?.pid)}/cgroup); do
+      # The one hierarchy of cgroup v2 has no name.
+      main=memory; [ -d /sys/fs/cgroup/memory ] || main=
+      victim=$(sed -n 's/^[0-9]*:'$main':\\/kubepods\\/[a-z]*\\///p' /proc/${String(victim?.pid)}/cgroup)
+      own=$(sed -n 's/^[0-9]*:'$main'://p' /proc/${String(forger?.pid)}/cgroup)
+      for hierarchy in . $(sed -n 's/^[0-9]*:\\([a-z_,=]*\\):\\/kubepods.*/\\1/p' /proc/${String(forger?.pid)}/cgroup); do
         folder=/sys/fs/cgroup/\${hierarchy#name=}$own/$victim
         [ -d "/sys/fs/cgroup/\${hierarchy#name=}$own" ] || continue
         mkdir -p "$folder"

@@ -13,6 +13,10 @@ node_ip_of() { echo "10.99.0.$1"; }
 pod_subnet_of() { echo "10.88.$((76 + $1)).0/24"; }
 most_nodes=2
 
+has_only_cgroup2() { [ "$(stat -fc %T /sys/fs/cgroup)" = cgroup2fs ]; }
+# Under version 2, offers every controller of the root to its children.
+delegate_controllers() { sed -E 's/\S+/+&/g' /sys/fs/cgroup/cgroup.controllers >/sys/fs/cgroup/cgroup.subtree_control; }
+
 log() {
   echo "kubernetes: $*" >&2
 }

@@ -46,6 +46,12 @@ mount_folders() {
 # Remounts the cgroup hierarchies, with this namespace's cgroup as their root.
 mount_cgroups() {
   local mounts folder type options kept
+  if has_only_cgroup2; then
+    umount --lazy /sys/fs/cgroup
+    mount -t cgroup2 cgroup2 /sys/fs/cgroup
+    delegate_controllers
+    return
+  fi
   mounts=$(awk '$2 ~ "^/sys/fs/cgroup/" {print $2" "$3" "$4}' /proc/mounts)
   mount -t tmpfs -o mode=755 tmpfs /sys/fs/cgroup
   while read -r folder type options; do
@@ -108,7 +114,9 @@ api() {
 # loading its images, and tests kill it to restart it.
 keep_kubelet_running() {
   if kill -0 "$(cat "$node/kubelet.inner-pid" 2>/dev/null)" 2>/dev/null || [ -e "$node/kubelet-stay-down" ]; then return 0; fi
-  "$bin/kubelet" --config="$node/kubelet.yaml" --kubeconfig="$pki/kubelet-$node_name.conf" --hostname-override="$node_name" \
+  local access=(--kubeconfig="$pki/kubelet-$node_name.conf")
+  [ -z "$only_pod" ] || access=(--enable-server=false --authentication-token-webhook=false --authorization-mode=AlwaysAllow)
+  "$bin/kubelet" --config="$node/kubelet.yaml" "${access[@]}" --hostname-override="$node_name" \
     --node-ip="$node_ip" --root-dir=/var/lib/kubelet --cert-dir=/var/lib/kubelet/pki -v=2 >>"$logs/kubelet.log" 2>&1 &
   echo $! >"$node/kubelet.inner-pid"
 }
@@ -128,6 +136,14 @@ await() {
 is_node_ready() {
   keep_kubelet_running
   api "/api/v1/nodes/$node_name" | jq -e '.status.conditions[]? | select(.type == "Ready" and .status == "True")'
+}
+
+# True when a sandbox and one more container have started.
+is_pod_running() {
+  keep_kubelet_running
+  local started=(/run/containerd/io.containerd.runtime.v2.task/k8s.io/*/init.pid)
+  [ ${#started[@]} -ge 2 ] || { sleep 1 && return 1; }
+  [ "$(ctr -n k8s.io tasks list | grep -c RUNNING)" -ge 2 ]
 }
 
 start_api_server() {
@@ -152,6 +168,20 @@ start_proxy() {
   "$bin/kube-proxy" --config="$node/proxy.yaml" >"$logs/kube-proxy.log" 2>&1 &
 }
 
+join_cluster() {
+  [ "$index" != 1 ] || start_api_server
+  await api /readyz
+  [ "$index" != 1 ] || start_controllers
+  if [ -n "$cilium" ]; then
+    bash "$(dirname "${BASH_SOURCE[0]}")/cilium.sh" run "$node" >"$logs/cilium.log" 2>&1 &
+  elif [ -n "$like" ]; then
+    start_proxy
+  fi
+  await ctr version
+  await is_node_ready
+  await api /api/v1/namespaces/default/serviceaccounts/default
+}
+
 mount_folders
 mount_cgroups
 [ -z "$like" ] || enter_system_slice
@@ -159,17 +189,13 @@ hide_sysctls
 mount --make-rshared /
 make_network
 containerd --config "$node/containerd.toml" >"$logs/containerd.log" 2>&1 &
-[ "$index" != 1 ] || start_api_server
-await api /readyz
-[ "$index" != 1 ] || start_controllers
-if [ -n "$cilium" ]; then
-  bash "$(dirname "${BASH_SOURCE[0]}")/cilium.sh" run "$node" >"$logs/cilium.log" 2>&1 &
-elif [ -n "$like" ]; then
-  start_proxy
+if [ -n "$only_pod" ]; then
+  cp "$only_pod" "$node/manifests/"
+  await ctr version
+  await is_pod_running
+else
+  join_cluster
 fi
-await ctr version
-await is_node_ready
-await api /api/v1/namespaces/default/serviceaccounts/default
 touch "$node/ready"
 
 while :; do

@@ -9,8 +9,12 @@ start_node() {
   local images=$bin/images
   mkdir -p "$node"/{logs,kubelet,cni-state,cni,cni-bin,containerd,podlogs,conlogs,fake,manifests,fv}
   [ -e "$images/box.tar" ] || "$here/images.sh" "$bin" "$images" pause box >/dev/null
-  [ -z "$like" ] || "$here/addon-images.sh" "$images"
-  "$here/unpack-images.sh" "$node/containerd" "$images"/*.tar "${archives[@]}"
+  local basic=("$images/pause.tar")
+  if [ -z "$only_pod" ]; then
+    [ -z "$like" ] || "$here/addon-images.sh" "$images"
+    basic=("$images"/*.tar)
+  fi
+  "$here/unpack-images.sh" "$node/containerd" "${basic[@]}" "${archives[@]}"
   ln -s "$packages"/usr/lib/cni/* "$node/cni-bin/"
   write_containerd_config "$node"
   [ -n "$cilium" ] || write_network_config "$node" "$pod_subnet"
@@ -18,7 +22,7 @@ start_node() {
   write_proxy_config "$node" "$node_name"
   local cluster_folder=$run control_plane_ip
   control_plane_ip=$(node_ip_of 1)
-  declare -p node like cilium cilium_values cluster_folder bin packages pki index node_name node_ip control_plane_ip archives apiserver_flags |
+  declare -p node like only_pod cilium cilium_values cluster_folder bin packages pki index node_name node_ip control_plane_ip archives apiserver_flags |
     sed 's/^declare -- /declare -g /; s/^declare -a /declare -ga /' >"$node/variables.sh"
   make_cgroups "$node"
   (enter_node "$node") &
@@ -133,6 +137,14 @@ YAML
 make_cgroups() {
   local node=$1 controllers path base cgroup
   : >"$node/cgroups"
+  if has_only_cgroup2; then
+    # A cgroup with processes, such as this shell's, cannot pass controllers on. Only the root is exempt.
+    delegate_controllers || fail 'cannot enable the controllers of /sys/fs/cgroup; in a container, move its processes into a child cgroup first'
+    cgroup=/sys/fs/cgroup/kubernetes-tests-$$-$RANDOM
+    echo "$cgroup" >"$node/cgroups"
+    mkdir -p "$cgroup/system.slice"
+    return
+  fi
   while IFS=: read -r _ controllers path; do
     case $controllers in
       '') base=/sys/fs/cgroup/unified ;;
@@ -152,27 +164,35 @@ make_cgroups() {
   done </proc/self/cgroup
 }
 
+# Prints the cgroup of version 2 that holds the node's daemons.
+unified_leaf_of() {
+  if has_only_cgroup2; then echo "$(cat "$1/cgroups")/system.slice"; else grep /unified/ "$1/cgroups"; fi
+}
+
 enter_node() {
-  local node=$1 cgroup
+  local node=$1 cgroup to_leaf=()
   while read -r cgroup; do echo "$BASHPID" >"$cgroup/cgroup.procs"; done <"$node/cgroups"
-  exec setsid unshare --net --mount --pid --cgroup --uts --ipc --fork --propagation private \
+  # Under version 2 the root of the node's cgroups must be empty, so the process moves on once the namespace exists.
+  # shellcheck disable=SC2016 # It is the inner shell that expands.
+  ! has_only_cgroup2 || to_leaf=(sh -c 'echo $$ >"$0/cgroup.procs" && exec "$@"' "$(unified_leaf_of "$node")")
+  exec setsid unshare --cgroup "${to_leaf[@]}" unshare --net --mount --pid --uts --ipc --fork --propagation private \
     bash "$here/node-init.sh" "$node" </dev/null >"$node/logs/node-init.log" 2>&1
 }
 
 await_init() {
   local node=$1
-  for _ in $(seq 100); do
+  for _ in $(seq 600); do
     [ ! -s "$node/init.pid" ] || return 0
     sleep 0.1
   done
   cat "$node/logs/node-init.log" >&2
-  fail "no first process within 10 s: $node"
+  fail "no first process within 60 s: $node"
 }
 
 write_nsexec() {
   local node=$1 name=$2 join_cgroup=''
   # Cilium translates ClusterIPs only for the processes of the node's cgroup.
-  [ -z "$cilium" ] || join_cgroup="echo \$\$ >$(grep /unified/ "$node/cgroups")/cgroup.procs"
+  [ -z "$cilium" ] || join_cgroup="echo \$\$ >$(unified_leaf_of "$node")/cgroup.procs"
   cat >"$node/nsexec" <<SH
 #!/usr/bin/env bash
 # Runs a command on the node: its network, mounts, PIDs and cgroup root.
@@ -196,7 +216,7 @@ link_to_first() {
 await_ready() {
   local node=$1 init
   init=$(cat "$node/init.pid")
-  for _ in $(seq 1500); do
+  for _ in $(seq 3000); do
     if [ -e "$node/ready" ] || [ -e "$node/failed" ] || ! kill -0 "$init" 2>/dev/null; then break; fi
     sleep 0.2
   done

@@ -16,16 +16,7 @@ if [ "${1:-}" = --node ]; then
   unpacked+=(containernetworking-plugins)
 fi
 
-missing=()
-for tool in "${tools[@]}"; do
-  command -v "${tool%%:*}" >/dev/null || missing+=("${tool##*:}")
-done
-if [ ${#missing[@]} -gt 0 ]; then
-  bash "$here/../../../scripts/may-install.sh" "${missing[*]}"
-  log "installing ${missing[*]}"
-  bash "$apt_get" update >/dev/null
-  bash "$apt_get" install -y --no-install-recommends "${missing[@]}" >/dev/null
-fi
+bash "$here/../../../scripts/apt-install.sh" "${tools[@]}"
 
 mkdir -p "$cache/deb"
 cd "$cache/deb"

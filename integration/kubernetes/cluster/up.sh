@@ -2,7 +2,7 @@
 # Starts a Kubernetes cluster for tests and prints its state folder. Stop it with down.sh.
 #
 #   up.sh --tier 1|2 --run FOLDER [--like kubeadm] [--port N] [--version V] [--kubelet-config FILE]
-#         [--api-audience MORE] [--token-webhook URL] [--image ARCHIVE]…
+#         [--api-audience MORE] [--token-webhook URL] [--image ARCHIVE]… [--only-pod FILE]
 #
 # Tier 1: etcd and kube-apiserver on 127.0.0.1:PORT (and the two ports above it, for etcd): the real
 #         TokenRequest, TokenReview, RBAC and watches, in 5 s and 330 MB.
@@ -14,13 +14,15 @@
 #         themselves, kube-proxy, CoreDNS; and pods of a `system-` priority only where a quota names them, as on GKE.
 #         With SIGIL_CILIUM set to values of its chart, Cilium replaces the CNI bridge and kube-proxy; see cilium.sh.
 #
+# --only-pod: a tier 2 node without a control plane, which is ready when this static pod runs. It suits an emulated machine.
+#
 # FOLDER/env.sh has the variables that a client needs. The folder must not be below /var/lib, /var/log or /run.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # shellcheck source=common.sh
 . "$here/common.sh"
 
-tier='' run='' like='' token_webhook='' port=16443 version='' kubelet_config='' api_audiences=https://kubernetes.default.svc
+tier='' run='' like='' only_pod='' token_webhook='' port=16443 version='' kubelet_config='' api_audiences=https://kubernetes.default.svc
 archives=()
 while [ $# -gt 0 ]; do
   case $1 in
@@ -28,6 +30,7 @@ while [ $# -gt 0 ]; do
     --run) run=$(realpath -m "$2") ;;
     --image) archives+=("$(realpath "$2")") ;;
     --like) like=$2 ;;
+    --only-pod) only_pod=$(realpath "$2") ;;
     --port) port=$2 ;;
     --version) version=$2 ;;
     --api-audience) api_audiences+=,$2 ;;
@@ -130,6 +133,6 @@ else
   # shellcheck source=node.sh
   . "$here/node.sh"
   start_node "$run" 1
-  [ -z "$like" ] || "$run/nsexec" kubectl apply -f "$here/kubeadm/coredns.yaml" >"$run/logs/coredns.log"
+  [ -z "$like" ] || [ -n "$only_pod" ] || "$run/nsexec" kubectl apply -f "$here/kubeadm/coredns.yaml" >"$run/logs/coredns.log"
 fi
 echo "$run"
