@@ -36,7 +36,8 @@ mount_folders() {
   bind "$node/containerd" /var/lib/containerd
   bind "$node/podlogs" /var/log/pods
   bind "$node/conlogs" /var/log/containers
-  # These two mount points stay on the machine, empty.
+  # These mount points stay on the machine.
+  bind "$node/containerd-config" /etc/containerd
   bind "$node/cni" /etc/cni/net.d
   bind "$node/cni-bin" /opt/cni/bin
   mount -t tmpfs -o mode=755 tmpfs /run
@@ -188,7 +189,7 @@ mount_cgroups
 hide_sysctls
 mount --make-rshared /
 make_network
-containerd --config "$node/containerd.toml" >"$logs/containerd.log" 2>&1 &
+containerd --config /etc/containerd/config.toml >"$logs/containerd.log" 2>&1 &
 if [ -n "$only_pod" ]; then
   cp "$only_pod" "$node/manifests/"
   await ctr version

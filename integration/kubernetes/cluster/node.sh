@@ -7,7 +7,7 @@ start_node() {
   local node=$1 index=$2 node_name node_ip pod_subnet
   node_name=$(node_name_of "$index") node_ip=$(node_ip_of "$index") pod_subnet=$(pod_subnet_of "$index")
   local images=$bin/images
-  mkdir -p "$node"/{logs,kubelet,cni-state,cni,cni-bin,containerd,podlogs,conlogs,fake,manifests,fv}
+  mkdir -p "$node"/{logs,kubelet,cni-state,cni,cni-bin,containerd,containerd-config,podlogs,conlogs,fake,manifests,fv}
   [ -e "$images/box.tar" ] || "$here/images.sh" "$bin" "$images" pause box >/dev/null
   local basic=("$images/pause.tar")
   if [ -z "$only_pod" ]; then
@@ -34,7 +34,7 @@ start_node() {
 
 write_containerd_config() {
   local node=$1
-  cat >"$node/containerd.toml" <<TOML
+  cat >"$node/containerd-config/config.toml" <<TOML
 version = 2
 root = "/var/lib/containerd"
 state = "/run/containerd"

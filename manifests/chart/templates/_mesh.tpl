@@ -26,6 +26,11 @@ to the cluster, `lookup` finds not even kube-system, and an upgrade would look l
 {{- if and (include "sigil.hasMesh" .) .Values.mesh.cni.enabled .Values.csiDriver.enabled (not .Values.openshift) }}true{{ end }}
 {{- end }}
 
+{{/* Where the folder of plugins is only the usual one, the installer compares it with containerd's configuration. */}}
+{{- define "sigil.guessesCniFolder" }}
+{{- if not (or .Values.mesh.cni.binDir (regexMatch "-gke|[+]k3s|[+]rke2|[+]k0s" .Capabilities.KubeVersion.GitVersion)) }}true{{ end }}
+{{- end }}
+
 {{- define "sigil.cniFolders" }}
 {{- $version := .Capabilities.KubeVersion.GitVersion }}
 {{- $folders := list "/opt/cni/bin" "/etc/cni/net.d" }}
@@ -37,4 +42,12 @@ to the cluster, `lookup` finds not even kube-system, and an upgrade would look l
   hostPath: { path: /bin }
 - name: cni-conf
   hostPath: { path: {{ .Values.mesh.cni.confDir | default (last $folders) }}, type: DirectoryOrCreate }
+- name: node-netns
+  hostPath: { path: /var/run/netns, type: DirectoryOrCreate }
+{{- if include "sigil.guessesCniFolder" . }}
+- name: node-containerd
+  hostPath: { path: /etc/containerd, type: DirectoryOrCreate }
+- name: node-usr
+  hostPath: { path: /usr }
+{{- end }}
 {{- end }}

@@ -49,6 +49,11 @@ spec:
             - { name: cni-bin, mountPath: /cni/bin }
             - { name: cni-conf, mountPath: /cni/conf }
             - { name: node-bin, mountPath: /node/bin, readOnly: true }
+            - { name: node-netns, mountPath: /node/var/run/netns, readOnly: true }
+            {{- if include "sigil.guessesCniFolder" . }}
+            - { name: node-containerd, mountPath: /node/etc/containerd, readOnly: true }
+            - { name: node-usr, mountPath: /node/usr, readOnly: true }
+            {{- end }}
       {{- end }}
       containers:
         - name: spiffe-csi-driver
