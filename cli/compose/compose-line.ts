@@ -15,14 +15,23 @@ interface Rewritten {
   readonly removeLast: readonly string[];
 }
 
+const valuedOptions = [
+  ...['file f', 'project-name p', 'project-directory', 'env-file', 'profile'],
+  ...['ansi', 'parallel', 'progress'],
+];
+
 /** Splits off Compose's own options, which stand before its command. */
 export function parseComposeLine(words: readonly string[]) {
-  const { valuesOf, without, rest } = readOptions(words, [
-    ...['file f', 'project-name p', 'project-directory', 'env-file', 'profile'],
-    ...['ansi', 'parallel', 'progress'],
-  ]);
+  const { valuesOf, without, rest } = readOptions(words, valuedOptions);
   const directory = valuesOf('project-directory').at(-1);
   return { files: valuesOf('file'), directory, options: without('file'), command: rest };
+}
+
+/** Returns the value of `--project-name`, and those of Compose's own `options` that neither choose a project nor read its files. */
+export function splitProjectOptions(options: readonly string[]) {
+  const { valuesOf, without } = readOptions(options, valuedOptions);
+  const others = without('project-name', 'project-directory', 'env-file');
+  return { name: valuesOf('project-name').at(-1), others };
 }
 
 /** `runId` tells the containers of this call apart from those of another `run`. */

@@ -11,6 +11,7 @@ import { isFile, isGenerated } from '../../mesh/compose/project-files.ts';
 import { kubernetesName } from '../../mesh/compose/service-workload.ts';
 import { findConsoleLink, type Server } from '../server.ts';
 import { chooseProject, type ProjectChoice } from './choose-project.ts';
+import { policyFolderLabel, replacedFolderWarnings } from './policy-folder.ts';
 
 /** Returns the server of the project that `chooseProject` finds, and throws as that does. */
 export async function findComposeServer(
@@ -22,7 +23,8 @@ export async function findComposeServer(
   if (server === undefined) return undefined;
   if (choice.project === '' || choice.isChange)
     io.stderr.write(`Using the Compose project ${server.project}.\n`);
-  for (const warning of staleFileWarnings(server.files.split(',')))
+  const staleFiles = staleFileWarnings(server.files.split(','));
+  for (const warning of [...staleFiles, ...replacedFolderWarnings(server.policyFolder)])
     io.stderr.write(`Warning: ${warning}.\n`);
   return {
     project: server.project,
@@ -71,6 +73,7 @@ export async function containersOf(service: string, env: Environment, timeoutMs 
     id: '.ID',
     ports: '.Ports',
     namespace: label(namespaceLabel),
+    policyFolder: label(policyFolderLabel),
     project: label('com.docker.compose.project'),
     folder: label('com.docker.compose.project.working_dir'),
     files: label('com.docker.compose.project.config_files'),

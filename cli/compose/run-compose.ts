@@ -3,15 +3,18 @@ import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { devNull, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { exitCodes, type CliIo } from '../../common/cli/command.ts';
 import { readInput } from '../../common/cli/files.ts';
-import { systemClock } from '../../common/clock/clock.ts';
-import { SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { onSignal } from '../../common/lifecycle/lifecycle.ts';
-import { silentLogger } from '../../common/log/logger.ts';
-import { docker, dockerError, type DockerCall } from '../../mesh/compose/docker.ts';
+import {
+  checkComposeExists,
+  docker,
+  dockerError,
+  type DockerCall,
+} from '../../mesh/compose/docker.ts';
 import { composePath, imageSource, meshOptionsOf } from '../../mesh/compose/generate.ts';
 import { createOverride, type Override } from '../../mesh/compose/override.ts';
 import {
@@ -19,10 +22,16 @@ import {
   findProjectFiles,
   type ProjectFiles,
 } from '../../mesh/compose/project-files.ts';
-import { readProject } from '../../mesh/compose/project.ts';
-import { findKernelWarnings, findOtherSocket, proxyWarnings } from '../../mesh/compose/warnings.ts';
-import { ManifestFolders } from '../../server/cluster/manifest-folders.ts';
-import { parseComposeLine, rewriteCommand } from './compose-line.ts';
+import { readProject, readProjectName } from '../../mesh/compose/project.ts';
+import {
+  engineWarnings,
+  findKernelWarnings,
+  findOtherSocket,
+  proxyWarnings,
+  sharedNetworkWarnings,
+} from '../../mesh/compose/warnings.ts';
+import { parseComposeLine, rewriteCommand, splitProjectOptions } from './compose-line.ts';
+import { checkPolicies, folderStampOf, policyFolderLabel } from './policy-folder.ts';
 
 /** Resolves with Compose's exit code. Sigil's own messages go to stderr. */
 export async function runCompose(words: readonly string[], version: string, io: CliIo) {
@@ -31,36 +40,39 @@ export async function runCompose(words: readonly string[], version: string, io: 
   const [command = 'help'] = line.command;
   const input = line.files.includes('-') ? await readInput('-', io) : undefined;
   const needsProject = !/^(help|ls|version)$/.test(command) && line.command[1] !== '--help';
-  const source = needsProject ? await findProjectFiles({ ...line, input, env }) : undefined;
-  if (source === undefined) return attach({ words: ['compose', ...words], env, input });
-
-  const project = await readProject(source);
-  const images = {
-    server: env['SIGIL_SERVER_IMAGE'] ?? '',
-    agent: env['SIGIL_AGENT_IMAGE'] ?? '',
-    envoy: env['SIGIL_ENVOY_IMAGE'] ?? '',
-  };
-  const mesh = meshOptionsOf(project, { namespace: '', trustDomain: '', images, version });
-  const policies = resolve(source.folder, project.settings.policies ?? 'sigil-policies');
-  const plan = rewriteCommand(line.command, project, randomBytes(3).toString('hex'));
-  const override = createOverride(project, {
-    ...mesh,
-    policies: composePath(source.folder, policies),
-    publishesConsole: true,
-    isForTeardown: command === 'down',
-    oneOff: plan.oneOff,
-  });
+  const unchanged = { words: ['compose', ...words], env, input };
+  if (!needsProject) return attach(unchanged);
   const warn = (warnings: readonly string[]) =>
     io.stderr.write(warnings.map((warning) => `Warning: ${warning}.\n`).join(''));
-  if (/^(create|run|up|watch)$/.test(command)) {
-    mkdirSync(policies, { recursive: true });
-    await checkPolicies(policies, mesh);
-    if (mesh.hasLocalImages) await buildImages(mesh.images, io);
+  if (createsContainers(command)) warn(await engineWarnings(env));
+
+  let source: ProjectFiles | undefined, planned;
+  try {
+    source = await findProjectFiles({ ...line, input, env });
+    planned = source && (await planCommand(line.command, source, version));
+  } catch (error) {
+    await checkComposeExists(env);
+    if (!/^(down|events|images|kill|logs|pause|ps|rm|stop|top|unpause)$/.test(command)) throw error;
+    // Given only a name, Compose finds the containers by their labels, the mesh's included.
+    const { name: given, others } = splitProjectOptions(line.options);
+    const name = given ?? (source && (await readProjectName(source).catch(() => undefined)));
+    if (name === undefined) {
+      warn(['cannot find the name of the project; pass it with --project-name']);
+      throw error;
+    }
+    warn([messageOf(error), `using the containers of the project ${name}, without its files`]);
+    const options = [...others, `--project-name=${name}`, `--env-file=${devNull}`];
+    return attach({ words: ['compose', ...options, ...line.command], env });
   }
+  if (source === undefined || planned === undefined) return attach(unchanged);
+
+  const { project, mesh, plan, override } = planned;
   if (command === 'up') {
-    const kernelWarnings = (await findKernelWarnings(mesh.images.agent, env)) ?? [];
-    warn([...startWarnings(override, source), ...proxyWarnings(project), ...kernelWarnings]);
+    const networkWarnings = await sharedNetworkWarnings(project, env);
+    warn([...startWarnings(override, source), ...proxyWarnings(project), ...networkWarnings]);
   }
+  if (createsContainers(command) && mesh.hasLocalImages) await buildImages(mesh.images, io);
+  if (command === 'up') warn((await findKernelWarnings(mesh.images.agent, env)) ?? []);
   if (
     command === 'scale' ||
     (command === 'up' && line.command.some((one) => /^--scale\b/.test(one)))
@@ -89,6 +101,38 @@ export async function runCompose(words: readonly string[], version: string, io: 
   }
 }
 
+function createsContainers(command: string): boolean {
+  return /^(create|run|up|watch)$/.test(command);
+}
+
+/** Reads the project, and creates its folder of policies if the command needs one. Throws INVALID_ARGUMENT for a mistake in either. */
+async function planCommand(words: readonly string[], source: ProjectFiles, version: string) {
+  const { env } = source;
+  const [command = ''] = words;
+  const project = await readProject(source);
+  const images = {
+    server: env['SIGIL_SERVER_IMAGE'] ?? '',
+    agent: env['SIGIL_AGENT_IMAGE'] ?? '',
+    envoy: env['SIGIL_ENVOY_IMAGE'] ?? '',
+  };
+  const mesh = meshOptionsOf(project, { namespace: '', trustDomain: '', images, version });
+  const policies = resolve(source.folder, project.settings.policies ?? 'sigil-policies');
+  if (createsContainers(command)) {
+    mkdirSync(policies, { recursive: true });
+    await checkPolicies(policies, mesh);
+  }
+  const plan = rewriteCommand(words, project, randomBytes(3).toString('hex'));
+  const override = createOverride(project, {
+    ...mesh,
+    policies: composePath(source.folder, policies),
+    serverLabels: { [policyFolderLabel]: folderStampOf(policies).replaceAll('$', () => '$$') },
+    publishesConsole: true,
+    isForTeardown: command === 'down',
+    oneOff: plan.oneOff,
+  });
+  return { project, mesh, plan, override };
+}
+
 function startWarnings({ services }: Override, { env, generated }: ProjectFiles): string[] {
   const socket = findOtherSocket(env);
   const socketWarning = `the agent needs Docker's socket; set SIGIL_DOCKER_SOCKET to ${socket}, unless Docker runs in a virtual machine`;
@@ -101,20 +145,6 @@ function startWarnings({ services }: Override, { env, generated }: ProjectFiles)
         : [],
     ),
   ];
-}
-
-/** Reads the folder as the server will. With an error in it, no service could start, and Compose would not say why. */
-async function checkPolicies(folder: string, mesh: ReturnType<typeof meshOptionsOf>) {
-  const context = { ...mesh, cluster: mesh.namespace, isKubernetes: false };
-  const files = new ManifestFolders({
-    ...context,
-    folders: [folder],
-    clock: systemClock,
-    log: silentLogger,
-  });
-  // The first poll only lists the files.
-  for (let poll = 0; poll < 2; poll++) await files.poll(() => undefined);
-  if (files.failure !== undefined) throw new SpiffeError('INVALID_ARGUMENT', files.failure);
 }
 
 /** Builds the images that the engine lacks. They stay out of the generated file, so that `up --build` leaves them alone. */

@@ -111,11 +111,16 @@ const serverScript = `printf '%s\\n' "$$CONFIGURATION" >/tmp/server.conf
 exec sigil-server run -config /tmp/server.conf
 `;
 
-/** The agent keeps no state, and joins with a new token at each start. */
+/**
+ * The agent keeps no state, and joins with a new token at each start. It evicts the agents of earlier starts, which would count
+ * as silent. An old volume may have hundreds, so that happens in the background.
+ */
 function agentScript(trustDomain: string): string {
   return `rm -rf /tmp/agent && mkdir -m 700 /tmp/agent && cd /tmp/agent
 printf '%s\\n' "$$CONFIGURATION" >agent.conf
 sigil-server bundle show >bundle.pem
+sigil-server entry show -spiffeID ${agentIdOf(trustDomain)} -output json >earlier.json
+(jq -r '.entries[].parent_id | "spiffe://" + .trust_domain + .path' earlier.json | xargs -rn 1 sigil-server agent evict -spiffeID &)
 sigil-server token generate -spiffeID ${agentIdOf(trustDomain)} -output json >token.json
 jq -r .value token.json >token
 exec sigil-agent run -config agent.conf

@@ -28,6 +28,22 @@ export function docker({ words, env, input, timeoutMs = 0 }: DockerCall) {
   });
 }
 
+/** Throws INVALID_ARGUMENT if Docker or its Compose plugin is missing. */
+export async function checkComposeExists(env: Environment): Promise<void> {
+  await docker({ words: ['--version'], env });
+  await docker({ words: ['compose', 'version'], env }).catch((cause: unknown) => {
+    if (
+      !/un(known|recognized) command|not a docker command|compose provider/.test(messageOf(cause))
+    )
+      return;
+    throw new SpiffeError(
+      'INVALID_ARGUMENT',
+      '"docker compose" is missing; install Docker Compose 2.24.4 or newer',
+      { cause },
+    );
+  });
+}
+
 export function dockerError(cause: Error & { code?: unknown }, reason = cause.message) {
   const missing = 'docker is not on the PATH; install Docker with Compose 2.24.4 or newer';
   return new SpiffeError('INVALID_ARGUMENT', cause.code === 'ENOENT' ? missing : reason);

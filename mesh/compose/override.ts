@@ -39,6 +39,8 @@ export interface OverrideOptions extends ControlPlaneOptions {
   readonly hasLocalImages?: boolean;
   /** Puts the console on a published port. Under Docker Desktop, the host's network is that of a virtual machine. */
   readonly publishesConsole?: boolean;
+  /** More labels for the server's container. */
+  readonly serverLabels?: Readonly<Record<string, string>>;
   /** Takes sidecars and network containers out of their profiles, so that `down` removes them all. */
   readonly isForTeardown?: boolean;
   /** The container of `docker compose run`, to which this file gives a network namespace and a sidecar of its own. */
@@ -154,7 +156,7 @@ function controlPlaneOf(project: ComposeProject, options: OverrideOptions) {
       ...server,
       ...pull,
       networks: [network],
-      labels: { [namespaceLabel]: options.namespace },
+      labels: { [namespaceLabel]: options.namespace, ...options.serverLabels },
     },
     'sigil-agent': {
       ...agent,

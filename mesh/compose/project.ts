@@ -39,6 +39,24 @@ export async function readTemplates(source: ProjectFiles) {
   return { templates, hasIncludes };
 }
 
+/** Returns the name that Compose gives the project, even if its files are invalid. */
+export async function readProjectName(source: ProjectFiles): Promise<string> {
+  const resolved = await config(source).catch(() => {
+    const texts = source.files.map((file) =>
+      isFile(file) ? readFileSync(file, 'utf8') : source.input,
+    );
+    const line =
+      texts
+        .join('\n')
+        .match(/^name\s*:.*/gm)
+        ?.at(-1) ?? '';
+    const options = [...source.options, `--project-directory=${source.folder}`];
+    const input = `${line}\nservices: { a: { image: a } }`;
+    return config({ ...source, files: ['-'], areNamed: true, options, input });
+  });
+  return projectSchema.pick({ name: true }).parse(resolved).name;
+}
+
 /** Throws INVALID_ARGUMENT for invalid settings of the mesh. */
 export function parseProject(resolved: unknown): ComposeProject {
   const project = projectSchema.parse(resolved);
@@ -95,6 +113,13 @@ const projectSchema = z.object({
   [settingsKey]: z.unknown().optional(),
   services: z.record(z.string(), serviceSchema).default({}),
   networks: z
-    .record(z.string(), z.looseObject({ enable_ipv6: z.boolean().optional() }))
+    .record(
+      z.string(),
+      z.looseObject({
+        name: z.string().optional(),
+        external: z.unknown().optional(),
+        enable_ipv6: z.boolean().optional(),
+      }),
+    )
     .default({}),
 });

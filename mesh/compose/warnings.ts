@@ -1,4 +1,5 @@
 // Says where a project will behave differently in the mesh. Each warning names the service and the way around.
+import { meshLabel } from '../webhook/pod-spec.ts';
 import { docker, type Environment } from './docker.ts';
 import { replicasOf, type ComposeProject } from './project.ts';
 import { findExclusion } from './service-workload.ts';
@@ -18,6 +19,36 @@ export function proxyWarnings(project: ComposeProject): string[] {
         `service ${name}: nginx-proxy will not find its address; add the label sigil/mesh=disabled, or name the service in an nginx configuration of your own`,
     ].filter((warning) => warning !== false);
   });
+}
+
+/** Warns of strict services on a network that is external, or that a running container of another project has joined. */
+export async function sharedNetworkWarnings(project: ComposeProject, env: Environment) {
+  const words = ['ps', '--format={{.Label "com.docker.compose.project"}},{{.Networks}}'];
+  const { stdout } = await docker({ words, env });
+  const ofOthers = stdout.split(/\r?\n/).flatMap((line) => {
+    const [owner, ...networks] = line.split(',');
+    return owner === '' || owner === project.name ? [] : networks;
+  });
+  return Object.entries(project.networks).flatMap(([key, { name = key, external }]) => {
+    const strict = meshedServices(project)
+      .filter(([, { labels, networks }]) => key in networks && labels[meshLabel] !== 'permissive')
+      .map(([service]) => service);
+    return strict.length > 0 && (Boolean(external) || ofOthers.includes(name))
+      ? `network ${name} is shared, but other projects are outside this mesh, and reach only the published ports of ${strict.join(', ')}; add the label ${meshLabel}=permissive to accept their plaintext, or join the projects with "include"`
+      : [];
+  });
+}
+
+/** Warns if the engine, or the command `docker` itself, is Podman. */
+export async function engineWarnings(env: Environment): Promise<string[]> {
+  const output = await docker({ words: ['version'], env, timeoutMs: 30_000 }).catch(
+    () => undefined,
+  );
+  return output?.stdout.includes('Podman Engine')
+    ? [
+        'the engine is Podman, on which the health checks and the agent of the mesh are known to fail; use Docker Engine',
+      ]
+    : [];
 }
 
 /** Returns the warnings that concern only a file that is kept, and used with plain `docker compose`. */

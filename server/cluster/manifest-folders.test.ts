@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import type { KubeObject } from '../../common/kube/kube-object.ts';
@@ -19,8 +19,7 @@ metadata: { name: report${metadata} }
 spec: { serviceAccount: report, agent: 'spiffe://zeta.test/vm', selectors: ['unix:uid:1337']${spec} }
 `;
 
-function folderOf(isKubernetes = false) {
-  const folder = temporaryFolder();
+function folderOf(isKubernetes = false, folder = temporaryFolder()) {
   const objects = new Map<string, KubeObject>();
   const clock = new FakeClock();
   const manifests = new ManifestFolders({
@@ -56,6 +55,24 @@ test('ManifestFolders follows files that are added, changed and removed, also in
   await write('team/c.yml', policy('c'));
   assert.deepEqual(await write('a.yaml', policy('b')), ['MeshPolicy shop/b', 'MeshPolicy shop/c']);
   assert.deepEqual(await write('team/c.yml', undefined), ['MeshPolicy shop/b']);
+});
+
+test('ManifestFolders keeps the last policies and fails when a mounted folder is deleted, but not when it is emptied', async (t) => {
+  const folder = temporaryFolder();
+  // Like a bind mount, a descriptor outlives the folder's name.
+  const descriptor = openSync(folder, 'r');
+  t.after(() => closeSync(descriptor));
+  const { manifests, objects, poll, write } = folderOf(false, `/proc/self/fd/${descriptor}`);
+  await write('a.yaml', policy('a'));
+  assert.deepEqual(await write('a.yaml', undefined), []);
+  await write('a.yaml', policy('a'));
+  rmSync(folder, { recursive: true });
+  mkdirSync(folder);
+  await poll();
+  await poll();
+  assert.ok(objects.has('MeshPolicy shop/a'));
+  assert.match(String(manifests.failure), /was deleted or replaced/);
+  assert.equal(await manifests.hasUnreadChanges(), false);
 });
 
 test('ManifestFolders reads lists, CRLF and a byte order mark, and skips hidden files and other products', async () => {

@@ -37,6 +37,8 @@ export class ManifestFolders {
   readonly #options: ManifestFoldersOptions;
   #objects: ReturnType<typeof objectsOfManifests> = new Map();
   #listed: readonly ManifestFile[] | undefined;
+  /** The folders that have had links. Some network file systems never count any. */
+  readonly #linkedFolders = new Set<string>();
   #unchangedSinceMs = 0;
   /** The files that were last applied or refused. */
   #loaded: readonly ManifestFile[] | undefined;
@@ -97,7 +99,19 @@ export class ManifestFolders {
   }
 
   async #list(): Promise<ManifestFile[]> {
-    return (await Promise.all(this.#options.folders.map(listFiles))).flat();
+    const { folders } = this.#options;
+    const files = (await Promise.all(folders.map(listFiles))).flat();
+    for (const folder of folders) await this.#checkNotDeleted(folder);
+    return files;
+  }
+
+  /** Through a bind mount, a deleted folder looks like an empty one, except that it has no links. */
+  async #checkNotDeleted(folder: string): Promise<void> {
+    if ((await stat(folder)).nlink > 0) this.#linkedFolders.add(folder);
+    else if (this.#linkedFolders.has(folder))
+      throw new Error(
+        `${folder}: the mounted folder was deleted or replaced, so the last policies hold; run "sigil compose up", or restart the server's container`,
+      );
   }
 
   #replace(objects: ReturnType<typeof objectsOfManifests>, onObject: OnObject): void {
