@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Writes the files of a release into a new folder: the npm tarball, the chart, an SBOM of the npm dependencies and checksums.
+# Writes the files of a release into a new folder: the npm tarball, the chart, the build's SBOM and checksums.
 # The chart takes its images from REGISTRY.
 #
 #   release.sh [--push] TAG REGISTRY FOLDER     with --push: also build and push the images (amd64 and arm64) and the chart
@@ -29,7 +29,7 @@ sed -i "s#^  registry: sigil.invalid\$#  registry: $registry#" "$chart/values.ya
 # Helm and npm give their archives the same name.
 mv "$folder/sigil-$version.tgz" "$folder/sigil-chart-$version.tgz"
 bash scripts/pack.sh "$folder"
-PATH="$PWD/node_modules/.bin:$PATH" node scripts/bundle/write-sbom.ts >"$folder/sigil-$version.cdx.json"
+cp dist/sbom.cdx.json "$folder/sigil-$version.cdx.json"
 (cd "$folder" && sha256sum sigil-* >SHA256SUMS)
 
 [ -n "$push" ] || exit 0

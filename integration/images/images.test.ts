@@ -4,6 +4,7 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import type { createSbom } from '../../scripts/bundle/sbom.ts';
 import { defaultImages } from '../../testcontainers/containers.ts';
 import { docker } from '../compose/harness/docker.ts';
 import { runCliOrFail } from '../harness/programs.ts';
@@ -60,6 +61,21 @@ for (const program of ['server', 'agent'] as const) {
 
   test(`the ${program} image contains LICENSE and NOTICE`, async () => {
     assert.match(await inImage('ls /opt/sigil'), /^LICENSE$[^]*^NOTICE$/m);
+  });
+
+  test(`the ${program} image has an SBOM that lists exactly its installed packages`, async () => {
+    const sbom = JSON.parse(await inImage('cat /opt/sigil/dist/sbom.cdx.json')) as ReturnType<
+      typeof createSbom
+    >;
+    const listed = sbom.components
+      .filter(({ properties }) => properties.some(({ value }) => value === 'installed'))
+      .map(({ name, version }) => `${name}@${version}`)
+      .filter((one) => !one.startsWith('node-linux-'));
+    const present = await inImage(
+      `find /opt/sigil/node_modules -name package.json | grep -E 'node_modules/(@[^/]+/)?[^/]+/package.json' |`,
+      `xargs -n 1000 node -e 'for (const one of process.argv.slice(1).map(require)) console.log(one.name + "@" + one.version)'`,
+    );
+    assert.deepEqual([...new Set(listed).symmetricDifference(new Set(present.split('\n')))], []);
   });
 
   test(`the ${program} image contains no build tools or tests`, async () => {

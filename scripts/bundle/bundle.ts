@@ -1,6 +1,6 @@
 /**
  * Bundles each compiled program with the libraries that it always loads (ADR 0015). `import()`
- * still loads lazily.
+ * still loads lazily. Also writes the SBOM.
  *
  * usage: bundle.ts FOLDER PROGRAM[+PROGRAM]…
  *
@@ -19,6 +19,7 @@ import { dirname, join, relative } from 'node:path';
 import { build, type Plugin } from 'rolldown';
 import { runBundle } from '../../common/process/bytecode.ts';
 import { bundledPackages } from './bundled-packages.ts';
+import { createSbom } from './sbom.ts';
 
 /**
  * Modules that the bundled packages need only for features that Sigil does not use, each with the stub
@@ -46,7 +47,10 @@ const [folder, ...programs] = process.argv.slice(2);
 if (folder === undefined) throw new Error('usage: see the top of this file');
 const root = realpathSync(folder);
 const groups = programs.map((group) => group.split('+') as [string, ...string[]]);
-for (const group of groups) await bundle(group);
+const bundled: string[] = [];
+for (const group of groups) bundled.push(...(await bundle(group)));
+const sbom = createSbom(join(import.meta.dirname, '../..'), bundled);
+writeFileSync(join(root, 'sbom.cdx.json'), `${JSON.stringify(sbom)}\n`);
 // Last, because one program may import modules of another.
 for (const group of groups) for (const program of group) await bundleEntry(program, group[0]);
 
@@ -54,7 +58,8 @@ function entryNameOf(program: string, host: string): string {
   return program === host ? 'program' : program;
 }
 
-async function bundle(group: readonly [string, ...string[]]): Promise<void> {
+/** Resolves with the folders of the packages whose code is in the bundle. */
+async function bundle(group: readonly [string, ...string[]]): Promise<string[]> {
   const dir = join(root, group[0], 'bundle');
   const { output } = await build({
     input: Object.fromEntries(
@@ -96,7 +101,9 @@ async function bundle(group: readonly [string, ...string[]]): Promise<void> {
     },
   });
   const modules = output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
-  writeFileSync(join(dir, 'LICENSES'), licensesOf(modules));
+  const packages = packagesOf(modules);
+  writeFileSync(join(dir, 'LICENSES'), packages.map(licenseOf).join('\n'));
+  return packages;
 }
 
 /**
@@ -133,8 +140,12 @@ function isExternal(specifier: string, importer = ''): boolean {
   return name !== undefined && importer.startsWith(root) && !bundledPackages.includes(name);
 }
 
+function stubPattern(path: string): RegExp {
+  return new RegExp(`/node_modules/${path}\\b`);
+}
+
 function stubModule([path, exports]: [string, string]): Plugin {
-  const filter = { id: new RegExp(`/node_modules/${path}\\b`) };
+  const filter = { id: stubPattern(path) };
   return { name: 'leave-out', load: { filter, handler: () => `module.exports = ${exports};` } };
 }
 
@@ -154,11 +165,13 @@ function preserveModulePaths(dir: string): Plugin {
   return { name: 'keep-places', transform: { filter: { code: 'import.meta' }, handler } };
 }
 
-function licensesOf(modules: readonly string[]): string {
+function packagesOf(modules: readonly string[]): string[] {
+  const stubs = Object.keys(stubbedModules).map(stubPattern);
   const packages = modules
+    .filter((id) => !stubs.some((stub) => stub.test(id)))
     .flatMap((id) => /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(id)?.[0] ?? [])
     .filter((path) => existsSync(join(path, 'package.json')));
-  return [...new Set(packages)].sort().map(licenseOf).join('\n');
+  return [...new Set(packages)].sort();
 }
 
 function licenseOf(path: string): string {

@@ -17,6 +17,8 @@ import { serveWeb } from '../../../testkit/network/web-service.ts';
 import { endpoints, entra, ids } from '../../attestors/clouds/azure.ts';
 import { startAgent } from '../../harness/agent.ts';
 import { installPackage, packTarball, type Installed } from '../../harness/installed.ts';
+import { bundledPackages } from '../../../scripts/bundle/bundled-packages.ts';
+import type { createSbom } from '../../../scripts/bundle/sbom.ts';
 import { eventually } from '../../harness/poll.ts';
 import { runCli, runCliOrFail } from '../../harness/programs.ts';
 import { startServer } from '../../harness/server.ts';
@@ -68,6 +70,21 @@ test('each program is bundled, with the licences of what is in it', () => {
     const licenses = readFileSync(join(installed.root, 'dist', program, 'bundle/LICENSES'), 'utf8');
     assert.match(licenses, /^# @grpc\/grpc-js .*\s+Apache License/m);
   }
+});
+
+test("the package's SBOM lists the bundled and the installed libraries, and no stub or development tool", () => {
+  const read = (path: string) => readFileSync(join(installed.root, path), 'utf8');
+  const { components } = JSON.parse(read('dist/sbom.cdx.json')) as ReturnType<typeof createSbom>;
+  const deliveryOf = (wanted: string) =>
+    components
+      .filter(({ name }) => name === wanted)
+      .flatMap(({ properties }) => properties.map(({ value }) => value));
+  const { dependencies } = JSON.parse(read('package.json')) as { dependencies: object };
+  for (const name of [...bundledPackages, 'find-my-way'])
+    assert.ok(deliveryOf(name).includes('bundled'), name);
+  for (const name of [...Object.keys(dependencies), 'pg-protocol'])
+    assert.ok(deliveryOf(name).includes('installed'), name);
+  assert.deepEqual(['oxlint', 'testcontainers', 'light-my-request', 'ajv'].flatMap(deliveryOf), []);
 });
 
 test('the package includes each page and configuration that its README names', async () => {
