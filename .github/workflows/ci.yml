@@ -19,7 +19,7 @@ jobs:
   suite:
     needs: list
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
@@ -35,11 +35,12 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: '^24.15'
       - uses: actions/setup-go@v5
         with:
           go-version: '1.26'
           cache: false
+      - run: bash .github/prepare-runner.sh
       - uses: mamba-org/setup-micromamba@v2
       # The scripts that install the peers hold their versions. Each suite has a cache of its own, because it installs only its peers.
       - uses: actions/cache@v4
@@ -54,7 +55,8 @@ jobs:
       # Setup installs packages, and several suites create network namespaces.
       - if: matrix.suite != 'unit'
         run: sudo --preserve-env env "PATH=$PATH" .ci/run "$SUITE"
-      # The cache is saved by the runner's user.
+      # The cache is saved by the runner's user. Unpacked image layers would lose their owners and device files.
+      - run: sudo rm -rf "$XDG_CACHE_HOME"/sigil/{docker/data,kubernetes/unpacked}
       - run: sudo mkdir -p "$XDG_CACHE_HOME" && sudo chown -R "$USER" "$XDG_CACHE_HOME"
   tarball:
     runs-on: ubuntu-24.04
@@ -62,7 +64,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: '^24.15'
       - run: npm ci && bash scripts/pack.sh
       - uses: actions/upload-artifact@v4
         with:
@@ -80,7 +82,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: '^24.15'
       - uses: actions/download-artifact@v4
         with:
           name: tarball

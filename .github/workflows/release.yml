@@ -18,7 +18,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: '^24.15'
       - uses: actions/setup-go@v5
         with:
           go-version: '1.26'
