@@ -9,9 +9,11 @@ import { nodeReportSchema } from '../../server/mesh/nodes/node-reports.ts';
 import { temporaryFolder } from '../../testkit/temporary-folder.ts';
 
 const script = join(import.meta.dirname, '../../mesh/cni/sigil-cni-install');
-const [list, config] = ['net.d/10.conflist', 'etc/containerd/config.toml'];
+const list = 'net.d/10.conflist';
+const config = 'etc/containerd/config.toml';
 const listOf = (...types: string[]) => JSON.stringify({ plugins: types.map((type) => ({ type })) });
-const debian = { [config]: '  bin_dir = "/usr/lib/cni"\n', 'usr/lib/cni/bridge': '' };
+const debianConfig = '  bin_dir = "/usr/lib/cni"\n';
+const debian = { [config]: debianConfig, 'usr/lib/cni/bridge': '' };
 
 /** Starts the installer on a node with these files. A text that starts with `->` makes a link. */
 function install(t: TestContext, files: Readonly<Record<string, string>>) {
@@ -54,11 +56,11 @@ for (const [condition, files] of Object.entries({
     assert.match(await install(t, files).nextMessage(), /^not chained.*binDir=\/usr\/lib\/cni$/);
   });
 
-for (const [condition, files] of Object.entries({
+for (const [condition, files] of Object.entries<Record<string, string>>({
   'names no folder': { [config]: 'version = 2\n' },
   'names both folders': { ...debian, [config]: 'bin_dirs = ["/usr/lib/cni", "/opt/cni/bin"]' },
-  'names a link to the folder': { [config]: debian[config], 'usr/lib/cni': '->../../bin' },
-  'names a link that leaves the mounts': { [config]: debian[config], 'usr/lib/cni': '->/none' },
+  'names a link to the folder': { [config]: debianConfig, 'usr/lib/cni': '->../../bin' },
+  'names a link that leaves the mounts': { [config]: debianConfig, 'usr/lib/cni': '->/none' },
   'is an unused one': { ...debian, [list]: listOf('calico'), 'bin/calico': '' },
   'is missing, and the plugin was left in the list': { [list]: listOf('bridge', 'sigil-cni') },
 }))
