@@ -1,13 +1,13 @@
 /**
  * Measures the cost of the mesh: a meshed call against a direct one, bulk transfers against the same sidecars without TLS, the
- * time of `connect()`, and a large destination table on a full node.
+ * time of `connect()`, the rules against those of 0.4, and a large destination table on a full node.
  *
- * usage: mesh.ts [--part calls,bulk,connect,table] [--rounds 5] [--services 5000] [--pods 50000] [--sidecars 30]
+ * usage: mesh.ts [--part calls,bulk,connect,rules,table] [--rounds 5] [--services 5000] [--pods 50000] [--sidecars 30]
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpus, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
@@ -20,7 +20,7 @@ import { cpuMs, exactCpuMs } from './process-use.ts';
 const flag = (initial: string) => ({ type: 'string', default: initial }) as const;
 const { values } = parseArgs({
   options: {
-    part: flag('calls,bulk,connect,table'),
+    part: flag('calls,bulk,connect,rules,table'),
     rounds: flag('5'),
     services: flag('5000'),
     pods: flag('50000'),
@@ -45,6 +45,7 @@ try {
   if (values.part.includes('calls')) await calls();
   if (values.part.includes('bulk')) await bulk();
   if (values.part.includes('connect')) await connects();
+  if (values.part.includes('rules')) await rules();
   if (values.part.includes('table')) await table();
 } finally {
   await lab.stop();
@@ -202,6 +203,47 @@ for _ in range(51):
     const [cold = NaN, ...steady] = output.trim().split('\n').map(Number);
     return { 'cold, µs': cold, 'in steady use, µs': quantile(steady, 0.5) };
   });
+  for (const one of pairs.flatMap(({ sidecars }) => sidecars)) one.stop();
+}
+
+/**
+ * Prints the CPU of the whole machine, the kernel's included, as a ratio to that of the same sidecars with the rules of 0.4.
+ * A second pair with those rules shows the noise.
+ */
+async function rules(): Promise<void> {
+  const pairs = [
+    await pairOf('rules of 0.4', { rules: '0.4' }),
+    await pairOf("today's rules", {}),
+    await pairOf('with plaintext networks', {
+      annotations: { 'sigil/plaintext-networks': 'none' },
+    }),
+    await pairOf('rules of 0.4 again', { rules: '0.4' }),
+  ];
+  const busyMs = () => sum(cpus().map(({ times }) => performance.now() - times.idle));
+  const ratios: Record<string, Record<string, number>> = {};
+  for (const [title, path, ...args] of [
+    ['kept connections', '/', '-n', '10000'],
+    ['new connections', '/', '-n', '500', '-H', 'connection: close'],
+    ['bulk', '/bulk', '-n', '16'],
+  ] as const) {
+    const rounds: number[][] = [];
+    // The first round warms up.
+    for (let round = 0; round <= Number(values.rounds); round++) {
+      const used = [];
+      for (const pair of pairs) {
+        const before = busyMs();
+        await runLoad(pair, path, ['-c', '8', ...args]);
+        used.push(busyMs() - before);
+      }
+      if (round > 0) rounds.push(used);
+    }
+    for (const [at, { name }] of pairs.entries()) {
+      const percents = rounds.map((used) => (100 * Number(used[at])) / Number(used[0]));
+      (ratios[name] ??= {})[title] = quantile(percents, 0.5);
+    }
+  }
+  console.log(`CPU of the machine in % of the first row, medians of ${values.rounds} rounds`);
+  console.table(ratios);
   for (const one of pairs.flatMap(({ sidecars }) => sidecars)) one.stop();
 }
 

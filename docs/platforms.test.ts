@@ -58,6 +58,13 @@ const samples: Record<string, readonly Sample[]> = {
     { status: { runtimeHandlers: [{ name: 'runc' }, { name: 'kata-qemu' }] } },
   ],
   SELinux: [{ log: { selinux: true } }],
+  'kube-proxy in IPVS': [
+    {
+      answers: {
+        '/api/v1/namespaces/kube-system/configmaps/kube-proxy': { data: { config: 'mode: ipvs' } },
+      },
+    },
+  ],
   'Linux 5.10': [{}],
   'A kernel without `nft_socket`': [
     { log: { rules: 'no-socket', lost: ['the kernel has no nft_socket'] } },

@@ -66,7 +66,7 @@ export const meshUninstall = defineCommand({
     if (!dryRun) uninstall();
     stdout.write(
       dryRun
-        ? `Would stop the units, and remove the nftables tables sigil, sigil_zone and sigil_failures, and:\n  ${Object.values(paths).join('\n  ')}\n`
+        ? `Would stop the units, and remove the nftables tables sigil, sigil_zone, sigil_guard and sigil_failures, and:\n  ${Object.values(paths).join('\n  ')}\n`
         : "This machine is not in the mesh. The agent's configuration and data were kept.\n",
     );
     return exitCodes.ok;

@@ -20,6 +20,7 @@ export function parseLiveState(
   const secrets = dumpOf('secrets', named);
   const listeners = dumpOf('listeners', listenerSchema);
   const clusters = dumpOf('clusters', z.looseObject({ cluster: named }));
+  const destinations = clusters.filter(({ cluster }) => cluster.name !== sidecar.clusters.signals);
   const filters = dumpOf('filters', filtersSchema).flatMap((one) => one.ecds_filters);
   const findFilter = (name: string) => filters.find((one) => one.ecds_filter.name === name);
 
@@ -35,7 +36,7 @@ export function parseLiveState(
       enforced: countRules(httpPolicy, 'rules'),
       audited: countRules(httpPolicy, 'shadow_rules'),
     },
-    destinations: clusters.map(({ cluster }) => ({
+    destinations: destinations.map(({ cluster }) => ({
       address: cluster.name.replace(/\/.*/, ''),
       is_pooled: cluster.name.endsWith(poolSuffix),
       // Empty for plaintext.

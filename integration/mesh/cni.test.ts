@@ -151,6 +151,21 @@ test('the plugin exempts only the probe ports that a pod names, and all of them 
   assert.notEqual(add({ ...annotations, 'mesh.sigil/probe-ports': '1};flush' }).status, 0);
 });
 
+test('the plugin passes on the plaintext networks and the switch of the mark, and refuses a malformed network', () => {
+  const annotations = {
+    'sigil/redirect': 'plaintext=192.0.2.0/24',
+    'mesh.sigil/plaintext-ports': '0',
+  };
+  assert.equal(add(annotations).status, 0);
+  assert.match(rules(), /urgptr[^]*daddr 192.0.2.0\/24 return/);
+  assert.equal(add({ ...annotations, 'mesh.sigil/strict-mark': 'false' }).status, 0);
+  assert.doesNotMatch(rules(), /urgptr/);
+  for (const list of ['example.test', '10.0.0.0/8;flush', '::/0,cafe']) {
+    const { answer } = add({ ...annotations, 'sigil/redirect': `plaintext=${list}` });
+    assert.match(answer.details ?? '', /plaintext must be networks/);
+  }
+});
+
 test('sigil-redirect falls back to the basic rules with a warning when the kernel refuses the full ones', () => {
   const nft = join(folder, 'old-nft');
   writeFileSync(nft, '#!/bin/sh\ncase $* in *socket*) exit 1 ;; esac\nexec nft "$@"\n', {

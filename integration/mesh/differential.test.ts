@@ -6,13 +6,7 @@ import { markedKey, policyKey } from '../../mesh/destinations/table.ts';
 import { idOf, podRowOf, rowOf } from '../../testkit/mesh/mesh.ts';
 import type { LabPod } from './lab-network.ts';
 import { Lab, type LabSidecar } from './lab.ts';
-import {
-  resetsAfterData,
-  missesEndOfLargeStream,
-  play,
-  randomScripts,
-  type Script,
-} from './socket-scripts.ts';
+import { resetsAfterData, play, randomScripts, type Script } from './socket-scripts.ts';
 
 const lab = new Lab();
 const scripts = randomScripts(Number(process.env['SIGIL_SEED'] ?? 1), 20_000);
@@ -71,15 +65,6 @@ async function assertSameAsWithoutMesh(
   ignored: readonly string[] = [],
 ) {
   const seen = await play(scripts.filter(isCompared), from, to);
-  // Envoy drops close_notify if the socket's buffer is full at that moment; docs/mesh-limits.md lists this difference.
-  // A single script with that symptom is played again alone, and must then agree.
-  const [lost, ...more] = seen.filter(missesEndOfLargeStream);
-  if (lost !== undefined && more.length === 0 && to !== pods.outside && from !== pods.plaintext) {
-    console.log(
-      `close_notify was dropped, so this is played again: ${JSON.stringify(lost.script)}`,
-    );
-    seen.splice(seen.indexOf(lost), 1, ...(await play([lost.script], from, to)));
-  }
   const wanted = expected.filter(({ script }) => isCompared(script));
   const compared = (result: unknown) =>
     JSON.stringify(result, (key, value: unknown) => (ignored.includes(key) ? undefined : value));

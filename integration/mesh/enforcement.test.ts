@@ -1,7 +1,7 @@
 // Installs the chart with its default values on two nodes, and follows a policy through edits and outages.
 // It also runs `sigil` against that cluster.
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { holdUnknownMs } from '../../mesh/xds/outbound-session.ts';
@@ -29,6 +29,25 @@ suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000
   const conditionIs = (reason: string) =>
     sh(`kubectl -n shop wait meshpolicy/orders --timeout=300s \
       --for='jsonpath={.status.conditions[?(@.type=="Enforced")].reason}=${reason}'`);
+
+  const placeAgents = (selector: string) =>
+    sh(
+      `kubectl -n sigil patch daemonset sigil-agent -p '{"spec":{"template":{"spec":{"nodeSelector":${selector}}},"updateStrategy":{"type":"OnDelete"}}}'`,
+    );
+
+  /** Captures port 8080 between the nodes. The returned function ends that, and fails unless the packets include mTLS. */
+  async function startCapture(name: string) {
+    const file = `${sigil.cluster.folder}/${name}.pcap`;
+    const tcpdump =
+      await sh(`tcpdump -Z root -U --immediate-mode -i nodebr -w ${file} port 8080 >/dev/null 2>${file}.log &
+      until grep -q listening ${file}.log; do sleep 0.1; done; echo $!`);
+    return async () => {
+      await sh(`kill ${tcpdump.trim()}`);
+      const packets = readFileSync(file);
+      assert.ok(packets.includes('\x05sigil'));
+      return packets;
+    };
+  }
 
   /** Runs commands on the server's node, with its process ID in `$server`. */
   async function besideServer(commands: string): Promise<void> {
@@ -152,11 +171,7 @@ suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000
 
   test('a strict pod that starts during a restart of the server gets no plaintext from a strict caller', async (t) => {
     await isEnforced(t);
-    const capture = `${sigil.cluster.folder}/restart.pcap`;
-    // The capture sees every packet between the nodes.
-    const tcpdump =
-      await sh(`tcpdump -Z root -U --immediate-mode -i nodebr -w ${capture} port 8080 >/dev/null 2>${capture}.log &
-      until grep -q listening ${capture}.log; do sleep 0.1; done; echo $!`);
+    const endCapture = await startCapture('restart');
     const metrics = `http://${await sigil.podOf('shop', 'app=web', '.status.podIP')}:15021/metrics`;
     const asked = () => sh(`curl -sf ${metrics} | grep on_demand_cluster_attempt || true`);
     const askedBefore = await asked();
@@ -183,20 +198,14 @@ suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000
       when((await call('web', address, 'index.html?later')) === 'late\n'),
     );
 
-    const hex = await sh(`kill ${tcpdump.trim()}; od -An -v -tx1 ${capture}`);
-    const packets = Buffer.from(hex.replaceAll(/\s/g, ''), 'hex');
-    assert.ok(packets.includes('\x05sigil'));
+    assert.ok(!(await endCapture()).includes('secret'));
     // On a machine so slow that the restart outlasts the hold, the call must have been held to the end.
-    if (first === 'late\n') assert.ok(!packets.includes('secret'));
-    else assert.ok(heldMs >= holdUnknownMs, `the call failed after ${heldMs} ms`);
+    if (first !== 'late\n')
+      assert.ok(heldMs >= holdUnknownMs, `the call failed after ${heldMs} ms`);
   });
 
   test("without the pod's agent the status says so, the policy holds, and an edit is enforced when the agent returns", async (t) => {
     await isEnforced(t);
-    const placeAgents = (selector: string) =>
-      sh(
-        `kubectl -n sigil patch daemonset sigil-agent -p '{"spec":{"template":{"spec":{"nodeSelector":${selector}}},"updateStrategy":{"type":"OnDelete"}}}'`,
-      );
     await placeAgents('{"kubernetes.io/hostname":"n1"}');
     await conditionIs('AgentDisconnected');
     assert.match(
@@ -208,6 +217,78 @@ suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000
     await placeAgents('null');
     await allowOnly('report');
     assert.match(await call('report'), /^orders-/);
+  });
+
+  test('no application byte reaches a strict port during a burst of new pods, or an outage of the server or the agent', async () => {
+    const endCapture = await startCapture('outages');
+    // An init container sets the rules of these pods, and the CNI plugin those of their caller.
+    const pod = onNode('n2');
+    const withheld = async () => {
+      const script = `for envoy in $(pgrep -f '^envoy .*service-node shop/web-'); do
+        nsenter -t $envoy -n nft list chain inet sigil_guard withhold; done`;
+      return Number(/packets (\d+)/.exec(await sh(script))?.[1]);
+    };
+    const isWithheld = async (host: string) => {
+      const before = await withheld();
+      await eventually(`a call to ${host} is withheld`, async () => {
+        await call('web', host, 'index.html?secret');
+        return when((await withheld()) > before);
+      });
+    };
+    const gone = (name: string, fields = '') =>
+      sh(
+        `kubectl -n sigil wait --for=delete pod -l app.kubernetes.io/name=${name} ${fields} --timeout=200s`,
+      );
+
+    await sigil.cluster.apply(
+      ...namespace('yard', 'privileged', 'strict'),
+      ...workload('yard/burst', [box()], {
+        pod,
+        replicas: 5,
+        annotations: { 'sigil/proxy-cpu': '5m' },
+      }),
+    );
+    await eventually('all new pods answer', async () => {
+      const answers =
+        await sh(`addresses=$(kubectl -n yard get pods -o 'jsonpath={.items[*].status.podIP}')
+        kubectl -n shop exec deployment/web -- sh -c 'for address; do
+          timeout 5 wget -qO- "http://$address:8080/index.html?secret" & done; wait' sh $addresses`);
+      return when(answers.match(/burst-/g)?.length === 5);
+    });
+
+    await sh('kubectl -n sigil scale deployment sigil-server --replicas=0');
+    await gone('sigil-server');
+    const labels = { app: 'unseen' };
+    await sigil.cluster.apply(
+      object('Pod', 'yard/unseen', podSpec([box()], { ...pod, serviceAccountName: 'burst' }), {
+        labels,
+      }),
+      object('Service', 'yard/unseen', { selector: labels, ports: [{ port: 8080 }] }),
+    );
+    await sh('kubectl -n yard wait --for=condition=Ready pod/unseen --timeout=300s');
+    const hosts = ['unseen.yard', await sigil.podOf('yard', 'app=unseen', '.status.podIP')];
+    for (const host of hosts) await isWithheld(host);
+
+    await placeAgents('{"kubernetes.io/hostname":"n2"}');
+    await gone('sigil-agent', '--field-selector spec.nodeName=n1');
+    await sh('kubectl -n sigil scale deployment sigil-server --replicas=1');
+    await sigil.rolledOut('sigil', 'deployment/sigil-server');
+    for (const host of hosts) await isWithheld(host);
+    await placeAgents('null');
+    await eventually('web reaches the pod', async () =>
+      when((await call('web', hosts[0], 'index.html?secret')) === 'unseen\n'),
+    );
+
+    await sigil.server('mesh', 'block', '-spiffeID', 'spiffe://example.org/ns/yard/sa/burst');
+    await eventually('web refuses the blocked pod', async () =>
+      when((await call('web', hosts[0], 'index.html?secret')) === 'failed\n'),
+    );
+    // A client without a sidecar shows that the capture can read a request.
+    await sh(
+      `curl -sm 5 'http://${hosts[1]}:8080/?control' || true; kubectl delete namespace yard --wait=false`,
+    );
+    const packets = await endCapture();
+    assert.deepEqual([packets.includes('secret'), packets.includes('control')], [false, true]);
   });
 
   test('sigil console forwards a link that signs in, and leaves no process in the pod', async () => {

@@ -1,8 +1,8 @@
-"""Plays the ends of the connections in failures.test.ts.
+"""Plays the ends of the connections in the lab's tests of failures and of plaintext.
 
 usage: failure-peer.py FUNCTION ARGUMENT…; prints what the function returns, or the name of its error.
 """
-import errno, os, socket, sys, threading, time
+import errno, os, random, socket, sys, threading, time
 from concurrent.futures import ThreadPoolExecutor
 
 
@@ -94,6 +94,66 @@ def half_close(host, port):
     connection.sendall(b"late")
     connection.shutdown(socket.SHUT_WR)
     return connection.recv(99).decode() or "closed"
+
+
+def send_and_close(connection, size):
+    connection.sendall(bytes(size))
+    connection.shutdown(socket.SHUT_WR)
+
+
+def read_slowly(connection, size):
+    while data := connection.recv(1 << 16):
+        size -= len(data)
+        time.sleep(0.002)
+    return "short" if size else "closed"
+
+
+def serve_transfers(port):
+    def answer(connection):
+        with connection:
+            direction, size = connection.recv(16, socket.MSG_WAITALL).split()
+            if direction == b"down":
+                send_and_close(connection, int(size))
+            else:
+                connection.sendall(read_slowly(connection, int(size)).encode())
+
+    listener = socket.create_server(("", int(port)), backlog=512)
+    say("listening")
+    while True:
+        threading.Thread(target=answer, args=(listener.accept()[0],), daemon=True).start()
+
+
+def transfers(host, port, direction, count):
+    """Transfers 70 to 400 kB that only a close ends, 30 at a time. Returns the distinct endings."""
+
+    def transfer(seed):
+        size = random.Random(seed).randint(70_000, 400_000)
+        with socket.create_connection((host, int(port)), 60) as connection:
+            connection.sendall(f"{direction} {size}".ljust(16).encode())
+            if direction == "down":
+                return read_slowly(connection, size)
+            send_and_close(connection, size)
+            return connection.recv(99).decode()
+
+    with ThreadPoolExecutor(30) as pool:
+        return ",".join(set(pool.map(transfer, range(int(count)))))
+
+
+def watched_call(host, port):
+    """Sends a word. Returns how the call ended, and whether a packet with that word passed the pod's network interface."""
+    ETH_P_ALL = 3
+    capture = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK)
+    capture.bind(("eth0", ETH_P_ALL))
+    try:
+        ending = "answered" if ask(socket.create_connection((host, int(port)), 60)) == "hello" else "failed"
+    except ConnectionResetError:
+        ending = "failed"
+    try:
+        while b"hello" not in capture.recv(1 << 16):
+            pass
+        return f"{ending}, readable"
+    except BlockingIOError:
+        return f"{ending}, hidden"
 
 
 try:

@@ -1,27 +1,17 @@
 // Tests that an application notices a closed port, a silent host and a vanished peer as it would without the mesh. The kernel's
 // timers cannot be injected, so the tests that need them run at the same time.
 import assert from 'node:assert/strict';
-import { createInterface } from 'node:readline';
 import { after, before, suite, test } from 'node:test';
 import { markedKey } from '../../mesh/destinations/table.ts';
 import { podRowOf } from '../../testkit/mesh/mesh.ts';
 import { eventually, when } from '../harness/poll.ts';
+import { run, start } from './failure-peer.ts';
 import { shell, type LabPod } from './lab-network.ts';
 import { Lab } from './lab.ts';
 
 const lab = new Lab();
 const families = ['address', 'address6'] as const;
 let web: LabPod, unmeshed: LabPod;
-
-/** Starts a function of `failure-peer.py`. */
-function start(pod: LabPod, ...words: (string | number)[]) {
-  const program = new URL('failure-peer.py', import.meta.url).pathname;
-  const child = pod.spawn('python3', '-S', program, ...words.map(String));
-  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
-  const next = async () => (await lines.next()).value;
-  return { next, proceed: () => child.stdin.write('\n'), stop: () => child.kill() };
-}
-const run = (pod: LabPod, ...words: (string | number)[]) => start(pod, ...words).next();
 
 /** Returns a pod, with a sidecar unless `mode` is `none`. Its peers count as dead after 10 s. */
 async function addPod(mode: 'none' | 'strict' | 'permissive', annotations = {}): Promise<LabPod> {
@@ -136,7 +126,66 @@ test('with sigil/connect-check=false, connect() succeeds for a closed port', asy
   assert.match(String(await run(pod, 'connect', unmeshed.address, 7000)), /connected|ECONNRESET/);
 });
 
+test('each of 300 downloads and uploads ends with its close', async () => {
+  const pod = await addPod('strict');
+  await start(pod, 'serve_transfers', 7000).next();
+  for (const direction of ['down', 'up'])
+    assert.equal(await run(web, 'transfers', pod.address, 7000, direction, 300), 'closed');
+});
+
+test('the send buffers of both sidecars start large, and still grow', async () => {
+  const { pod } = await addServer('strict');
+  const sizes = () =>
+    [web.shell(`ss -Htnmp dst ${pod.address}`), pod.shell('ss -Htnmp sport 15038')].map((text) =>
+      Math.max(...text.matchAll(/envoy.*\s+skmem.*\btb(\d+)/g).map(([, size]) => Number(size))),
+    );
+  const idle = start(web, 'outlive', pod.address, 7000, 'read');
+  await idle.next();
+  assert.deepEqual(sizes(), [425_984, 425_984]);
+  // Linux sizes a buffer that may grow by the congestion window.
+  web.shell(`ip route add ${pod.address} via 10.211.0.1 initcwnd 200`);
+  pod.shell(`ip route add ${web.address} via 10.211.0.1 initcwnd 200`);
+  const wide = start(web, 'outlive', pod.address, 7000, 'read');
+  await wide.next();
+  assert.ok(Math.min(...sizes()) > 425_984, sizes().join());
+  for (const call of [idle, wide]) call.stop();
+});
+
+test("the kernel's reset for a sidecar's closed connection reaches the server", async () => {
+  const [client, { pod }] = [await addPod('strict'), await addServer('none')];
+  // Without TIME_WAIT, as after tcp_tw_reuse, no socket is left to answer the repeated FIN.
+  client.shell('echo 0 >/proc/sys/net/ipv4/tcp_max_tw_buckets');
+  pod.shell(`nft 'table inet lose {
+    chain o { type filter hook output priority 0; tcp flags & fin == fin ct mark set 1; }
+    chain i { type filter hook input priority 0; ct mark 1 tcp flags == ack drop; ct mark 1 tcp flags == rst counter; }; }'`);
+  for (const family of families)
+    assert.equal(await run(client, 'crowd', pod[family], 7000, 1), 'hello');
+  await eventually('both connections end', () => when(pod.shell('ss -Htn') === ''));
+  assert.match(pod.shell('nft list table inet lose'), /packets [2-9]/);
+});
+
 suite('over time', { concurrency: true }, () => {
+  test('by default, an outage of 20 s resets neither idle connections nor one that is written to', async () => {
+    const [client, pod] = [await lab.addPod(), await lab.addPod()];
+    lab.table.change([podRowOf(pod.address, 'app')]);
+    for (const one of [client, pod]) await (await lab.inject(one, 'app', 'strict')).started();
+    await start(pod, 'serve', 7000).next();
+    const open = async () => {
+      const call = start(client, 'outlive', pod.address, 7000, 'write');
+      assert.equal(await call.next(), 'hello');
+      return call;
+    };
+    const [idle, written] = [await open(), await open()];
+    // The outage starts shortly before the first keepalive, so that it takes four.
+    await run(client, 'idle', pod.address, 7000, 11);
+    const endOutage = filterAt(pod, 'drop');
+    written.proceed();
+    await run(pod, 'idle', '127.0.0.1', 7000, 20);
+    endOutage();
+    idle.proceed();
+    assert.deepEqual([await idle.next(), await written.next()], ['hello', 'hello']);
+  });
+
   for (const mode of ['none', 'strict'] as const)
     for (const then of ['read', 'write'])
       test(`a client that waits in a ${then} gets a reset when a server ${mode === 'none' ? 'without' : 'with'} a sidecar vanishes`, async () => {

@@ -32,8 +32,10 @@ import { attachPod, setUpNode, type LabPod } from './lab-network.ts';
 
 const pathOf = (relative: string) => new URL(relative, import.meta.url).pathname;
 const redirectScripts = {
-  current: pathOf('../../mesh/cni/sigil-redirect'),
-  '0.2': pathOf('release-0.2/sigil-redirect'),
+  current: () => pathOf('../../mesh/cni/sigil-redirect'),
+  '0.2': () => pathOf('release-0.2/sigil-redirect'),
+  '0.3': () => fileOf('0.3', 'mesh/cni/sigil-redirect'),
+  '0.4': () => fileOf('0.4', 'mesh/cni/sigil-redirect'),
 };
 /** What the webhook of release 0.2 injected for the account `legacy`, by mode. */
 const legacyContainers = JSON.parse(
@@ -42,6 +44,12 @@ const legacyContainers = JSON.parse(
 
 type LabRelease = '0.3' | '0.4';
 
+function fileOf(release: LabRelease, path: string): string {
+  const found = releases.find(({ version }) => version === `${release}.0`);
+  const [, main = ''] = previousPrograms(found ?? assert.fail(release)).agent;
+  return join(main, '../..', path);
+}
+
 /** Returns today's export, or with `release` the one of the same name from that release's module at `path`. */
 async function exportOf<T extends { name: string }>(
   current: T,
@@ -49,15 +57,13 @@ async function exportOf<T extends { name: string }>(
   release?: LabRelease,
 ) {
   if (release === undefined) return current;
-  const found = releases.find(({ version }) => version === `${release}.0`);
-  const [, main = ''] = previousPrograms(found ?? assert.fail(release)).agent;
   // Both versions register their messages under the same names, so the release's would replace today's.
   for (const name of Object.keys(protobuf.roots)) Reflect.deleteProperty(protobuf.roots, name);
-  const module = (await import(join(main, '../..', path))) as Record<string, T>;
+  const module = (await import(fileOf(release, path))) as Record<string, T>;
   return module[current.name] ?? assert.fail(current.name);
 }
 
-const missingRules = { socket: 'socket transparent', fib: 'fib daddr' };
+const missingRules = { socket: 'socket transparent', fib: 'fib daddr', mark: 'ct mark' };
 
 interface AgentOptions {
   /** Times the lifetimes of served resources. */
@@ -79,7 +85,7 @@ interface SidecarOptions {
   /** Which release sets the rules. */
   readonly rules?: keyof typeof redirectScripts | 'none';
   /** Makes nft refuse the rules that use this expression, as a kernel without its module does. */
-  readonly kernelLacks?: 'socket' | 'fib';
+  readonly kernelLacks?: keyof typeof missingRules;
   readonly settings?: Partial<InjectionSettings>;
   /** Changes each argument of Envoy. It gets the bootstrap as JSON. */
   readonly edit?: (argument: string) => string;
@@ -230,7 +236,7 @@ export class Lab {
     if (rules !== 'none') {
       const output = spawnSync(
         'nsenter',
-        [`--net=${pod.netns}`, 'env', ...variables, redirectScripts[rules], ...redirect],
+        [`--net=${pod.netns}`, 'env', ...variables, redirectScripts[rules](), ...redirect],
         { encoding: 'utf8' },
       );
       assert.equal(output.status, 0, output.stderr);

@@ -22,6 +22,7 @@ import { eventually, when } from '../harness/poll.ts';
 import { prerequisite } from '../harness/prerequisite.ts';
 import { startServer, type RunningServer } from '../harness/server.ts';
 import { Workspace } from '../harness/workspace.ts';
+import { run } from './failure-peer.ts';
 import { connect } from './lab-network.ts';
 import { Lab } from './lab.ts';
 import { replaceCa } from './replace-ca.ts';
@@ -46,6 +47,7 @@ const federated = {
 const web = await addMachine('east.test', 'shop/web', federated);
 const report = await addMachine('east.test', 'annex/report', {
   labels: { 'sigil/mesh': 'permissive' },
+  annotations: { 'sigil/plaintext-networks': '10.211.0.0/24' },
 });
 const orders = await addMachine('west.test', 'shop/orders', federated);
 let east: RunningServer;
@@ -417,6 +419,15 @@ test('connect() on a virtual machine is refused by a closed port in its networks
   await isInstalled(t);
   const dial = `import socket; print(socket.socket().connect_ex(("${orders.address}", 7999)))`;
   assert.equal(web.shell(`python3 -c '${dial}'`), `${constants.errno.ECONNREFUSED}\n`);
+});
+
+test('a machine sends no plaintext to a strict port, and only SSH outside its plaintext networks', async (t) => {
+  await isInstalled(t);
+  for (const host of [orders.address, orders.service])
+    assert.equal(await run(web, 'watched_call', host, 8080), 'failed, hidden');
+  assert.equal(await run(report, 'watched_call', orders.service, 7000), 'failed, hidden');
+  assert.equal(await run(report, 'watched_call', orders.address, 7000), 'answered, readable');
+  assert.equal(await run(report, 'watched_call', orders.service, 22), 'answered, readable');
 });
 
 test('a second mesh install keeps the sidecar, and the rules return after the firewall was reloaded', async (t) => {

@@ -74,15 +74,6 @@ export function resetsAfterData(steps: readonly Step[]): boolean {
   return steps.at(-1)?.[0] === 'reset' && steps.at(-2)?.[0] === 'send';
 }
 
-/** Returns true if one side received all of a stream that can fill a socket's buffer, and waited in vain for its end. */
-export function missesEndOfLargeStream(result: Awaited<ReturnType<typeof play>>[number]): boolean {
-  return (['client', 'server'] as const).some((reader) => {
-    const steps = result.script[reader === 'client' ? 'server' : 'client'];
-    const sent = steps.reduce((sum, step) => sum + (step[0] === 'send' ? step[1] : 0), 0);
-    return sent >= 65_536 && result[reader]?.bytes === sent && result[reader].end === 'timeout';
-  });
-}
-
 /**
  * Plays the scripts concurrently. Addresses are replaced by names, so that results from different
  * pods are comparable.

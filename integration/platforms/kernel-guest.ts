@@ -1,8 +1,9 @@
 // Runs inside the guest of kernels.test.ts. Plays socket scripts without the mesh and between two sidecars, and prints what
 // both ends observed. The lab fails if sigil-redirect reports that the kernel lacks a feature.
 import { release } from 'node:os';
-import { markedKey } from '../../mesh/destinations/table.ts';
-import { podRowOf, rowOf } from '../../testkit/mesh/mesh.ts';
+import { blockedKey, markedKey } from '../../mesh/destinations/table.ts';
+import { idOf, podRowOf, rowOf } from '../../testkit/mesh/mesh.ts';
+import { run, start } from '../mesh/failure-peer.ts';
 import { Lab } from '../mesh/lab.ts';
 import { play, randomScripts, type Script } from '../mesh/socket-scripts.ts';
 
@@ -25,8 +26,9 @@ lab.table.change([
   ),
 ]);
 await lab.startAgent();
+const annotations = { 'sigil/plaintext-networks': `${orders.service}/32,${orders.service6}/128` };
 for (const [name, pod] of Object.entries({ web, orders }))
-  await (await lab.inject(pod, name, 'strict')).started();
+  await (await lab.inject(pod, name, 'strict', { annotations })).started();
 
 const without = await play(scripts, ...unmeshed);
 const within = [];
@@ -34,6 +36,20 @@ const within = [];
 for (let at = 0; at < scripts.length; at += 2)
   within.push(...(await play(scripts.slice(at, at + 2), web, orders)));
 const closed = await play(closedPorts, web, orders, 'absent');
+
+// The table lacks port 80 of the Service.
+await start(orders, 'serve', 80).next();
+const guarded = [
+  await run(web, 'watched_call', orders.service, 80),
+  await run(web, 'watched_call', orders.service6, 80),
+];
+const held = start(web, 'outlive', orders.address, 80, 'read');
+guarded.push(await held.next());
+lab.table.change([{ key: blockedKey, blocked_ids: [idOf('orders')] }]);
+held.proceed();
+guarded.push(await held.next());
 await lab.stop();
 const closedEnds = closed.map(({ client }) => client?.end);
-console.log(`RESULT ${JSON.stringify({ kernel: release(), without, within, closedEnds })}`);
+console.log(
+  `RESULT ${JSON.stringify({ kernel: release(), without, within, closedEnds, guarded })}`,
+);

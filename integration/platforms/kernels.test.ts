@@ -12,18 +12,19 @@ const kernels = execFileSync('bash', [pathOf('../../scripts/setup-kernels.sh')],
 }).trim();
 
 for (const version of ['5.10', '6.1'])
-  test(`on Linux ${version} all rules are accepted, sockets behave as without the mesh, and a closed port refuses`, async () => {
+  test(`on Linux ${version} all rules are accepted, sockets behave as without the mesh, a closed port refuses, and plaintext and blocked calls are stopped`, async () => {
     const guest = [`SIGIL_ENVOY=${envoyBinary()}`, process.execPath, pathOf('kernel-guest.ts')];
     const { stdout } = await promisify(execFile)(
       'bash',
       [pathOf('boot-kernel.sh'), join(kernels, version), ...guest],
       { timeout: 1_200_000 },
     );
-    const { kernel, without, within, closedEnds } = JSON.parse(
+    const { kernel, without, within, closedEnds, guarded } = JSON.parse(
       /^RESULT (.*)/m.exec(stdout)?.[1] ?? assert.fail(stdout),
-    ) as { kernel: string } & Record<'without' | 'within' | 'closedEnds', unknown[]>;
+    ) as { kernel: string } & Record<'without' | 'within' | 'closedEnds' | 'guarded', unknown[]>;
     assert.ok(kernel.startsWith(`${version}.`), kernel);
     assert.equal(within.length, 8);
     assert.deepEqual(within, without);
     assert.deepEqual(closedEnds, ['refused', 'refused', 'refused', 'refused']);
+    assert.deepEqual(guarded, ['failed, hidden', 'failed, hidden', 'hello', 'ECONNRESET']);
   });

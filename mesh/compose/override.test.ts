@@ -31,7 +31,16 @@ function overrideOf(services: Record<string, object>) {
   return { ...override, document };
 }
 
+test("createOverride passes a service's plaintext networks to its rules", () => {
+  const { text } = overrideOf({ web: { labels: { 'sigil/plaintext-networks': '10.0.0.0/8' } } });
+  assert.match(text, /hold\W+plaintext=10.0.0.0\/8/);
+});
+
 for (const [services, error] of [
+  [
+    { web: { network_mode: 'host', labels: { 'sigil/plaintext-networks': 'none' } } },
+    /^service web: label sigil\/plaintext-networks needs a sidecar/,
+  ],
   [{ web: { labels: { 'sigil/mesh': 'strikt' } } }, /^service web: label sigil\/mesh /],
   [
     { web: { labels: { 'sigil/namespace': 'Shop' } } },

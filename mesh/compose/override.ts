@@ -83,6 +83,11 @@ export function createOverride(project: ComposeProject, options: OverrideOptions
   for (const [name, service] of Object.entries(project.services)) {
     const exclusion = findExclusion(service);
     if (exclusion !== undefined) {
+      if (service.labels['sigil/plaintext-networks'])
+        throw new SpiffeError(
+          'INVALID_ARGUMENT',
+          `service ${name}: label sigil/plaintext-networks needs a sidecar, but ${exclusion}`,
+        );
       report.push({ name, exclusion });
       continue;
     }

@@ -2,6 +2,7 @@ import { hostAndPort } from '../../common/text/host-port.ts';
 import { hasPort, parsePortsText } from '../sidecar/sidecar.ts';
 import { addressPrefix, coveringPrefixes, networkPrefix } from './address-prefixes.ts';
 import {
+  blockedKey,
   destinationKey,
   isSharedKey,
   podKey,
@@ -71,6 +72,11 @@ export class Directory {
   /** Returns the SPIFFE IDs that may answer a call from this namespace, or undefined if the call is plaintext. */
   findPeers(namespace: string, address: string, port: number): readonly string[] | undefined {
     return findPeers(this.#table, namespace, address, port);
+  }
+
+  /** The SPIFFE IDs that no sidecar may accept. `findPeers` includes them, because a call to them must not become plaintext. */
+  get blockedIds(): readonly string[] {
+    return this.#table.get(blockedKey)?.blocked_ids ?? [];
   }
 
   alpnOf(address: string, port: number): readonly string[] | undefined {

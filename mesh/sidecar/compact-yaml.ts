@@ -24,20 +24,28 @@ export function compactYaml(data: object): string {
     return part;
   };
 
+  const root = partOf(data);
+  // The parts with the most uses get the shortest names.
   const anchors = new Map<Part, string>();
+  for (const part of [...parts.values()].sort((a, b) => b.uses - a.uses)) {
+    const name = anchorName(anchors.size);
+    // An anchor, and an alias of a key, take a sign and a space besides the name.
+    if ((part.uses - 1) * part.length > part.uses * (name.length + 2)) anchors.set(part, name);
+  }
+  const written = new Set<Part>();
   const write = (part: Part | string): string => {
     if (typeof part === 'string') return part;
-    if (anchors.has(part)) return `*${anchors.get(part)}`;
+    if (written.has(part)) return `*${anchors.get(part)}`;
     const texts = part.pieces.map(write);
     // A colon directly after an alias would be part of its name.
     const text = texts
       .map((one, at) => (one === colon && texts[at - 1]?.[0] === '*' ? ` ${one}` : one))
       .join('');
-    if ((part.uses - 1) * part.length <= part.uses * aliasLength) return text;
-    anchors.set(part, anchors.size.toString(36));
+    if (!anchors.has(part)) return text;
+    written.add(part);
     return `&${anchors.get(part)} ${text}`;
   };
-  return write(partOf(data));
+  return write(root);
 }
 
 interface Part {
@@ -49,8 +57,12 @@ interface Part {
 }
 
 const colon = ': ';
-/** About what an anchor or an alias takes. */
-const aliasLength = 4;
+const digits = '0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
+
+function anchorName(index: number): string {
+  const rest = Math.floor(index / digits.length);
+  return (rest > 0 ? anchorName(rest) : '') + digits.charAt(index % digits.length);
+}
 
 function piecesOf(value: unknown, partOf: (value: unknown) => Part): (Part | string)[] {
   if (typeof value !== 'object' || value === null) return [scalar(value)];

@@ -20,6 +20,7 @@ import {
   useCluster,
   whileOpen,
 } from './parts.ts';
+import { unrestrictedSuffix } from './rule-signals.ts';
 import { sidecar } from './sidecar.ts';
 
 /**
@@ -34,6 +35,8 @@ export function grantsListener(
   name: string,
   { active, retired, blocked = [], isInline }: Chains,
 ): Listener {
+  const suffix = name === sidecar.unrestricted ? unrestrictedSuffix : '';
+  const cluster = useCluster(readState(stateKeys.cluster) + suffix);
   const filters = isInline ? [setState([cluster]), applicationProxy] : [servedProxy];
   const chains = [...active, ...retired].map((grant): FilterChain => ({ name: grant, filters }));
   return {
@@ -52,8 +55,6 @@ export function grantsListener(
 const tags: CommonGrpcAccessLogConfig = {
   custom_tags: [...callTags, { tag: 'grant', value: '%FILTER_CHAIN_NAME%' }],
 };
-
-const cluster = useCluster(readState(stateKeys.cluster));
 
 /** The filter of every grant's chain. It connects to the application, and reports the connection. */
 export const applicationProxy = tcpProxy(sidecar.clusters.application, 'application', {

@@ -22,7 +22,7 @@ import {
   useCluster,
 } from './parts.ts';
 import { sidecar, type PortRange } from './sidecar.ts';
-import { networkKeepalive } from './socket-options.ts';
+import { largeSendBuffer, networkKeepalive } from './socket-options.ts';
 
 /** Waits for a client's first bytes, and reads the ALPN names if they are a TLS hello. */
 export const tlsInspector = extension('filters.listener.tls_inspector', 'TlsInspector');
@@ -39,13 +39,22 @@ export function inboundListener(options: InboundOptions): Listener {
   return {
     name: 'inbound',
     address,
-    additional_addresses: more.map((one): AdditionalAddress => ({ address: one })),
+    additional_addresses: more.map((one): AdditionalAddress => ({
+      address: one,
+      // Plaintext has no closing message to lose.
+      socket_options: unmarkedPorts.some((port) => port === one.socket_address?.port_value)
+        ? {}
+        : undefined,
+    })),
     freebind: options.hasIpv6,
     per_connection_buffer_limit_bytes: bufferBytes,
     tcp_keepalive: networkKeepalive,
+    // `lua/buffers.lua` lets it grow.
+    socket_options: [largeSendBuffer],
     listener_filters: listenerFilters(options, unmarkedPorts),
     // An inspected client that sends nothing, because the server speaks first, counts as plaintext after this time.
-    listener_filters_timeout: acceptsPlaintext ? '5s' : '15s',
+    // So does one whose rules have withheld its plaintext. The first keepalive would end that connection without a report.
+    listener_filters_timeout: acceptsPlaintext ? '5s' : '13s',
     continue_on_listener_filters_timeout: true,
     ...inboundChains(options, ports),
     access_log: [accessLog(sidecar.logs.failed, failures)],

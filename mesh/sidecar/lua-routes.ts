@@ -14,7 +14,7 @@ export interface HttpProbe {
   readonly isScrape?: boolean;
 }
 
-export type ScriptName = 'close' | 'drain' | 'metrics' | 'probe';
+export type ScriptName = 'buffers' | 'close' | 'drain' | 'metrics' | 'probe';
 
 /** Returns the filters that hold these scripts. They run only the script that a route names. */
 export function luaFilters(names: readonly ScriptName[]): Extension[] {

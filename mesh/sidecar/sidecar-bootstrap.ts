@@ -31,6 +31,7 @@ import type { InboundOptions } from './inbound-chains.ts';
 import { inboundListener } from './inbound-listener.ts';
 import { outboundListener } from './outbound-listener.ts';
 import { extension, fromAgent, speaksHttp2, staticCluster, unlimited } from './parts.ts';
+import { unrestrictedCopyOf } from './rule-signals.ts';
 import { sidecar, type MeshMode } from './sidecar.ts';
 import { admin, statusResources, type StatusOptions } from './status-listeners.ts';
 
@@ -89,6 +90,7 @@ function nodeMetadata(options: SidecarOptions, fetchTimeout: Duration): Node['me
     trustDomain: options.trustDomain,
     fetchTimeout,
     httpPorts: options.httpPorts.join(),
+    signals: options.waitsForPolicy ? 'blocks' : 'blocks policy',
     callers: options.isFederated ? 'federated' : undefined,
   };
 }
@@ -116,12 +118,16 @@ function staticResources(
   ];
 
   // A permissive pod that no policy selected at its admission must serve while the agent is down. Until the agent has
-  // sent its grants, it uses these. Any other pod lacks this listener, and admits nobody without the agent.
+  // sent its grants, it uses these, unless its rules remember a policy. Any other pod lacks this listener, and
+  // admits nobody without the agent.
   if (!options.waitsForPolicy) {
     const ownDomain = options.isFederated ? options.trustDomain : undefined;
     const chains = { active: unrestrictedGrants(ownDomain), retired: [], isInline: true };
     listeners.push(grantsListener(sidecar.unrestricted, chains));
-    clusters.push(internalCluster(sidecar.unrestricted));
+    clusters.push(
+      internalCluster(sidecar.unrestricted),
+      ...applicationClusters(hasIpv6).map(unrestrictedCopyOf),
+    );
   }
   return { listeners, clusters };
 }

@@ -21,6 +21,7 @@ export const sidecar = {
     /** The name of all mTLS clusters in statistics. Only a legacy sidecar has a cluster of this name. */
     mesh: 'mesh',
     passthrough: 'passthrough',
+    signals: 'signals',
     application: 'application',
     applicationAsClient: 'application_as_client',
   },
@@ -59,6 +60,9 @@ export const sidecar = {
   hopLimit: 192,
   /** The SO_PRIORITY of a sidecar's outbound connections. Linux derives no such value from IP_TOS. */
   priority: 5,
+  /** That of its signals to the rules, and that of its calls to the application before it has grants; see `rule-signals.ts`. */
+  signalPriority: 1,
+  unrestrictedPriority: 3,
   /** The ALPN name and the server name that tell our TLS from an application's own. */
   protocolName: 'sigil',
   ports: {

@@ -67,7 +67,7 @@ export function admin({ drainSecret }: StatusOptions): Admin {
 export function statusResources({ probes, podAddress, hasIpv6, drainSecret }: StatusOptions) {
   const clusters = [staticCluster(sidecar.clusters.admin, adminAddress)];
   const listeners: Listener[] = [];
-  const scripts: ScriptName[] = ['metrics'];
+  const scripts: ScriptName[] = ['buffers', 'metrics'];
   if (probes.some((probe) => probe.kind === 'http')) scripts.push('probe');
   if (drainSecret !== undefined) scripts.push('drain');
   const filters = luaFilters(scripts);

@@ -42,7 +42,7 @@ export const asSidecar = ['setpriv', `--reuid=${sidecar.uid}`, '--regid=65534', 
 /** Succeeds whether or not the tables exist. */
 export const removeRules = [
   'nft',
-  ['sigil', 'sigil_zone', 'sigil_failures']
+  ['sigil', 'sigil_zone', 'sigil_guard', 'sigil_failures']
     .map((name) => `table inet ${name}; delete table inet ${name}`)
     .join('; '),
 ];

@@ -117,10 +117,40 @@ test("inject uses the CNI plugin where NET_ADMIN is forbidden, and a pod's annot
   );
 });
 
+test("inject passes a namespace's plaintext networks to the CNI plugin, unless the pod overrides them", () => {
+  const name = 'sigil/plaintext-networks';
+  const namespace = { annotations: { [name]: '10.0.0.0/8, FD00::/8' } };
+  for (const [own, argument, recorded] of [
+    [{}, 'plaintext=10.0.0.0/8,fd00::/8', ['10.0.0.0/8', 'fd00::/8']],
+    [{ [name]: 'none' }, 'plaintext=none', []],
+    [{ [name]: '' }, '', undefined],
+  ] as const) {
+    const pod = injected(podOf({}, own), 'strict', namespace, { rules: 'cni' });
+    assert.equal(pod.metadata.annotations?.['sigil/redirect'], argument);
+    assert.deepEqual(findRecord(pod)?.plaintextNetworks, recorded);
+  }
+});
+
+test('inject refuses a pod with plaintext networks that would run without rules', () => {
+  const annotations = { 'sigil/plaintext-networks': 'none' };
+  const conflicting = podOf({ securityContext: { runAsUser: 1337 } });
+  const namespace = { annotations, place: { isSelectedByPolicy: false } };
+  assert.throws(
+    () => injected(conflicting, 'permissive', namespace),
+    /needs a sidecar, but .*1337/,
+  );
+  assert.throws(
+    () => injected(podOf({ hostNetwork: true }, annotations), 'permissive'),
+    /needs a sidecar, but .*hostNetwork/,
+  );
+});
+
 test('inject rejects an invalid annotation, and names it and the rule', () => {
   const wrong = {
     'exclude-inbound-ports': ['0', '65536', '9-1', 'http', '1;2', '1 2'],
     'exclude-outbound-networks': ['10.0.0.1', '10.0.0.0/33', 'a.test/8', '::ffff:10.0.0.0/104'],
+    'plaintext-networks': ['10.0.0.1', 'all', 'none,10.0.0.0/8'],
+    'strict-mark': ['no'],
     'server-first-ports': ['all', '0'],
     identity: ['web', 'spiffe://a/$(B)'],
     'proxy-cpu': ['much', '128Mi'],

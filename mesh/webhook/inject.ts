@@ -72,6 +72,8 @@ interface Injection {
   readonly warnings: readonly string[];
 }
 
+const plaintextNetworks = 'sigil/plaintext-networks';
+
 /** Ports whose server speaks first: FTP, SSH, SMTP, POP3, IMAP, submission, MySQL, NATS, Galera's state transfer. */
 const serverFirst = [21, 22, 25, 110, 143, 587, 3306, 4222, 4444].map((port): PortRange => [
   port,
@@ -91,7 +93,7 @@ export function inject(
   const exemption = findExemption(pod);
   if (exemption !== undefined) {
     if (findRecord(pod) !== undefined) refuse(`the pod is a copy with a sidecar, but ${exemption}`);
-    return leaveOut(exemption);
+    return leaveOut(exemption, pod.metadata.annotations);
   }
   const ownMode = findMode(pod.metadata.labels);
   if (ownMode === undefined && pod.metadata.labels?.[meshLabel] !== undefined)
@@ -102,13 +104,16 @@ export function inject(
     const reason = `${conflict.cause}; ${conflict.fix}`;
     // Only a pod that would accept every plaintext client anyway may run without its sidecar.
     const isOpen = (ownMode ?? mode) === 'permissive' && context.isSelectedByPolicy === false;
-    return isOpen && findRecord(pod) === undefined ? leaveOut(reason) : refuse(reason);
+    if (!isOpen || findRecord(pod) !== undefined) refuse(reason);
+    return leaveOut(reason, { ...context.namespace.annotations, ...pod.metadata.annotations });
   }
   checkNodes(pod, context);
   return injectSidecar(pod, ownMode ?? mode, context, settings);
 }
 
-function leaveOut(reason: string): Injection {
+function leaveOut(reason: string, annotations: Labels = {}): Injection {
+  if (annotations[plaintextNetworks])
+    refuse(`annotation ${plaintextNetworks} needs a sidecar, but ${reason}`);
   return { patch: [], warnings: [`sigil: the pod is left out of the mesh, because ${reason}`] };
 }
 
@@ -143,6 +148,7 @@ function injectSidecar(
       SIGIL_PLAINTEXT_PORTS: portsText(plaintextPorts) || '0',
       SIGIL_PROBE_PORTS: portsText(probes.grpcPorts) || '0',
       SIGIL_CONNECT_CHECK: options['sigil/connect-check'],
+      SIGIL_STRICT_MARK: options['sigil/strict-mark'],
       SIGIL_PEER_TIMEOUT: String(options['sigil/peer-timeout']),
       SIGIL_CLIENT_ALIAS: String(usesClientAlias),
     },
@@ -238,6 +244,7 @@ function recordOf(
   const httpPorts = options['sigil/http-ports'].filter(
     (port) => !hasPort(excludedPorts, port) && !isSidecarPort(port),
   );
+  const listed = options[plaintextNetworks];
   const isDrained = httpPorts.length > 0 && settings.isOutsideKubernetes !== true;
   return {
     version: settings.version,
@@ -256,6 +263,7 @@ function recordOf(
     }),
     waitsForPolicy: mode === 'strict' || context.isSelectedByPolicy === true,
     ...(options['sigil/federated-callers'] === 'true' && { isFederated: true }),
+    ...(listed.length > 0 && { plaintextNetworks: listed === 'none' ? [] : listed }),
     bypassPorts: options['sigil/exclude-outbound-ports'],
     bypassNetworks: options['sigil/exclude-outbound-networks'],
   };
@@ -287,6 +295,8 @@ function redirectArguments(options: PodOptions, probePorts: readonly PortRange[]
     ...options['sigil/exclude-outbound-networks'].map(
       (network) => `${network.includes(':') ? 'ip6' : 'ip'}=${network}`,
     ),
+    // An argument, because an earlier CNI plugin would ignore a variable, and start the pod without this rule.
+    `plaintext=${String(options[plaintextNetworks])}`,
   ].filter((word) => !word.endsWith('='));
 }
 

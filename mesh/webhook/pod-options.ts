@@ -37,13 +37,15 @@ const apiChoice = z
   .regex(/^[-a-z\d]{1,40}=\d+$/, apisRule)
   .transform((text) => ({ name: text.replace(/=.*/, ''), port: Number(text.replace(/.*=/, '')) }))
   .refine(({ port }) => port >= 1024 && port <= 65_535, apisRule);
+const networksRule = 'must be networks, such as "10.0.0.0/8,fd00::/64"';
 export const networkSchema = z
   .string()
   .refine(
     (text) =>
       !/:.*\./.test(text) && [z.cidrv4(), z.cidrv6()].some((kind) => kind.safeParse(text).success),
-    'must be networks, such as "10.0.0.0/8,fd00::/64"',
+    networksRule,
   );
+const networks = list.pipe(z.array(networkSchema.toLowerCase()).max(256));
 // Kubernetes accepts any unit for both, and "200m" of memory is a fifth of a byte.
 const cpu = z.string().regex(/^\d+(\.\d+)?m?$/, 'must be cores, such as "100m" or "2"');
 const memory = z.string().regex(/^\d+(\.\d+)?(k|M|G|[KMG]i)?$/, 'must be bytes, such as "128Mi"');
@@ -54,9 +56,21 @@ export const annotationsSchema = z.object({
     'These ports bypass the sidecar and every policy, and are plaintext for everybody.',
   ),
   'sigil/exclude-outbound-ports': ports.describe('Calls to these ports bypass the sidecar.'),
-  'sigil/exclude-outbound-networks': list
-    .pipe(z.array(networkSchema.toLowerCase()).max(256))
-    .describe('Calls to these networks, such as `10.1.0.0/16`, bypass the sidecar.'),
+  'sigil/exclude-outbound-networks': networks.describe(
+    'Calls to these networks, such as `10.1.0.0/16`, bypass the sidecar.',
+  ),
+  'sigil/plaintext-networks': z
+    .union([z.literal('none'), networks], `${networksRule}, or "none"`)
+    .prefault('')
+    .describe(
+      'Networks such as `10.1.0.0/16`, or `none`. A TCP call to any other address, except DNS, is reset unless it starts with TLS: SECURITY.md.',
+    ),
+  'sigil/strict-mark': z
+    .enum(['true', 'false'], 'must be "true" or "false"')
+    .default('true')
+    .describe(
+      "With `false`, the pod does not mark its strict ports, and ignores the marks of others. A refused call's first bytes can then cross the network in plaintext.",
+    ),
   'sigil/http-ports': ports
     .refine(
       (ranges) =>
@@ -94,10 +108,10 @@ export const annotationsSchema = z.object({
   'sigil/peer-timeout': z
     .string()
     .regex(/^(0|([1-9]\d|1[01]\d|120)s)$/, 'must be from "10s" to "120s", or "0"')
-    .default('30s')
+    .default('60s')
     .transform((text) => Number.parseInt(text, 10))
     .describe(
-      'A connection whose peer has stopped answering is reset after about this time; `30s` by default, and `0` for never.',
+      'A connection whose peer has stopped answering is reset after about this time; `60s` by default, and `0` for never.',
     ),
   'sigil/federated-callers': z
     .enum(['true', 'false'], 'must be "true" or "false"')

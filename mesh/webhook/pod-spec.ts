@@ -57,6 +57,10 @@ const portRanges = z
   .array(z.tuple([port, port]).readonly())
   .max(1024)
   .readonly();
+const networks = z
+  .array(z.union([z.cidrv4(), z.cidrv6()]))
+  .max(256)
+  .readonly();
 const recordSchema = z.object({
   version: z.string().regex(/^[!-~]{0,64}$/),
   mode: z.enum(['permissive', 'strict']),
@@ -83,10 +87,9 @@ const recordSchema = z.object({
   isFederated: z.literal(true).optional(),
   /** Outbound calls to these ports and networks bypass the sidecar. */
   bypassPorts: portRanges,
-  bypassNetworks: z
-    .array(z.union([z.cidrv4(), z.cidrv6()]))
-    .max(256)
-    .readonly(),
+  bypassNetworks: networks,
+  /** If present, a call to any other network must start with TLS. */
+  plaintextNetworks: networks.optional(),
   /** By `CONTAINER/PROBE`: each probe's target before the webhook pointed it at the sidecar. */
   originals: z.record(z.string(), z.record(z.string(), z.unknown())),
 });

@@ -96,6 +96,11 @@ export class InboundSession {
     return `${lacksHttpRules ? '' : digest} ${digestOfBlocks([...this.#blocked])}`.trimEnd();
   }
 
+  /** True if an enforcing policy selects the pod. */
+  get hasPolicy(): boolean {
+    return Boolean(this.#target && this.#select(this.#target)?.enforced.length);
+  }
+
   /** Why Envoy rejected a part of this configuration; empty if it did not. */
   get rejection(): string {
     return this.#deliveries.values().find(({ rejection }) => rejection !== '')?.rejection ?? '';

@@ -13,6 +13,7 @@ import { podKey, type TableAge } from '../destinations/table.ts';
 import { destinationsFilter, podNetworksFilter } from '../sidecar/outbound-listener.ts';
 import { sidecar } from '../sidecar/sidecar.ts';
 import type { TlsIdentity } from '../sidecar/tls.ts';
+import { BlockedServers } from './blocked-servers.ts';
 import { maxResources, type DeltaSource } from './delta-stream.ts';
 import { clusterResource } from './destination-cluster.ts';
 import { Pools } from './pools.ts';
@@ -40,6 +41,7 @@ const maxInherited = 1_024;
 
 export class OutboundSession {
   readonly pools: Pools;
+  readonly #blocks: BlockedServers;
   readonly #namespace: string;
   readonly #directory: Directory;
   readonly #clock: Clock;
@@ -49,6 +51,7 @@ export class OutboundSession {
   #fetched: Map<string, Target> | undefined;
   /** By address: a port at which the sidecar has called it. Unlike `#fetched`, this outlasts a generation. */
   readonly #called = new Map<string, Target>();
+  #prefetched: readonly Target[] = [];
   #fetchedKeys = new Set<string>();
   #generation = 0;
   #generationStartMs: number;
@@ -64,6 +67,7 @@ export class OutboundSession {
     this.#clock = clock;
     this.#tableAgeMs = tableAgeMs;
     this.#wake = wake;
+    this.#blocks = new BlockedServers(directory, namespace, tableAgeMs);
     this.pools = new Pools(() => directory.planFor(namespace).pooled, wake);
     this.#generationStartMs = clock.monotonic();
   }
@@ -71,6 +75,15 @@ export class OutboundSession {
   /** Returns true if the sidecar has fetched the pod address under this key of the table. */
   hasFetched(key: string): boolean {
     return this.#fetchedKeys.has(key);
+  }
+
+  /** Returns the blocked SPIFFE IDs at each address to which the sidecar may have a connection. */
+  findBlocked(): ReadonlyMap<string, readonly string[]> {
+    return this.#blocks.byAddress(
+      this.#prefetched,
+      this.#fetched?.values() ?? [],
+      this.#called.values(),
+    );
   }
 
   prefetchedClusters(own: TlsIdentity): DeltaSource {
@@ -90,9 +103,11 @@ export class OutboundSession {
           else removedAtMs.delete(name);
         }
         const targets = [...names].map((name) => [name, parseClusterName(name)] as const);
+        this.#prefetched = targets.flatMap(([, target]) => target ?? []);
+        const blockRecheckMs = this.#blocks.update(held);
         return {
           resources: this.#clusters(targets, own),
-          recheckMs: removedAtMs.size > 0 ? lingerMs : undefined,
+          recheckMs: blockRecheckMs ?? (removedAtMs.size > 0 ? lingerMs : undefined),
         };
       },
     };
@@ -122,10 +137,10 @@ export class OutboundSession {
       },
       desired: (held) => {
         const isLingering = this.#clock.monotonic() - this.#generationStartMs < lingerMs;
-        let recheckMs;
+        let recheckMs = this.#blocks.update(held);
         for (const [name, { generation }] of fetched) {
           if (generation === this.#generation) continue;
-          if (isLingering) recheckMs = lingerMs;
+          if (isLingering) recheckMs ??= lingerMs;
           else fetched.delete(name);
         }
         this.#fetchedKeys = new Set(fetched.values().map(({ address }) => podKey(address)));
@@ -221,11 +236,15 @@ export class OutboundSession {
     targets: Iterable<readonly [string, Target | undefined]>,
     own: TlsIdentity,
   ): Map<string, Resource> {
+    const blocked = this.findBlocked();
     const clusters = new Map<string, Resource>();
     for (const [name, target] of targets) {
       if (!target) continue;
       const alpn = this.#directory.alpnOf(target.address, target.port);
-      clusters.set(name, clusterResource(name, own, this.#findPeers(target), alpn));
+      clusters.set(
+        name,
+        clusterResource(name, own, this.#findPeers(target), alpn, blocked.get(target.address)),
+      );
     }
     return clusters;
   }

@@ -32,8 +32,10 @@ import {
   isLegacySidecar,
   readEnvoyVersion,
   readInboundTraits,
+  readSignals,
   readTlsIdentity,
 } from './sidecar-node.ts';
+import { withSignals } from './signals.ts';
 
 /** The pod of a calling sidecar, as the agent attested it. */
 export interface SidecarPod {
@@ -109,7 +111,11 @@ function routeListeners(
 function routeClusters({ node, resource_names_subscribe: names }: DeltaRequest): ReturnType<Route> {
   const own = readTlsIdentity(node);
   return names.every((name) => name === '*')
-    ? { kind: 'prefetched', source: ({ outbound }) => outbound.prefetchedClusters(own) }
+    ? {
+        kind: 'prefetched',
+        source: (session) =>
+          withSignals(session.outbound.prefetchedClusters(own), readSignals(node), session),
+      }
     : { kind: 'fetched', source: ({ outbound }) => outbound.fetchedClusters(own) };
 }
 

@@ -57,6 +57,11 @@ export function readTlsIdentity(node: Uint8Array): TlsIdentity {
   };
 }
 
+/** Returns the names of the signals that the sidecar sends to its rules. One before 0.5 has none. */
+export function readSignals(node: Uint8Array): readonly string[] {
+  return findMetadata(node, 'signals')?.split(' ', 8) ?? [];
+}
+
 function findMetadata(node: Uint8Array, name: string) {
   return envoy.extract.Node.decode(node).metadata?.fields.find(({ key }) => key === name)?.value
     ?.string_value;

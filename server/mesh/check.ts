@@ -1,5 +1,7 @@
 import { findingsAbout, type ClusterReader, type Finding } from '../../common/catalog/finding.ts';
 import { messageOf } from '../../common/errors/spiffe-error.ts';
+import { KubeApiError } from '../../common/kube/kube-client.ts';
+import type { KubeObject } from '../../common/kube/kube-object.ts';
 import { parseCertificate } from '../../common/x509/certificate.ts';
 import { certificatesFromPem } from '../../common/x509/pem.ts';
 import {
@@ -54,7 +56,38 @@ export async function checkMesh(
   }
 
   const dataPlanes = await readDataPlanes(api, signal).catch(() => []);
-  return [...findings, ...dataPlanes.flatMap(dataPlaneFindings)];
+  return [
+    ...findings,
+    ...dataPlanes.flatMap(dataPlaneFindings),
+    ...(await checkKubeProxy(api, signal)),
+  ];
+}
+
+/** Warns if kube-proxy picks pods in turn. kubeadm keeps its configuration in the first ConfigMap, and EKS in the second. */
+async function checkKubeProxy(api: ClusterReader, signal: AbortSignal): Promise<Finding[]> {
+  const { warning } = findingsAbout('kube-proxy');
+  const what = 'a balancer that the connect check does not skew';
+  let config = '';
+  for (const name of ['kube-proxy', 'kube-proxy-config']) {
+    try {
+      const path = `/api/v1/namespaces/kube-system/configmaps/${name}`;
+      const { data } = (await api.get(path, signal)) as KubeObject;
+      config += `${Object.values(data ?? {}).join('\n')}\n`;
+    } catch (error) {
+      if (error instanceof KubeApiError && error.status === 404) continue;
+      const fix = `let the server get the ConfigMap kube-system/${name}`;
+      return [warning(what, `its mode could not be read: ${messageOf(error)}`, fix)];
+    }
+  }
+  const scheduler = /^ +scheduler: *["']?(\w+)/m.exec(config)?.[1] ?? 'rr';
+  if (!/^mode: *["']?ipvs\b/m.test(config) || !['rr', 'wrr'].includes(scheduler)) return [];
+  return [
+    warning(
+      what,
+      'IPVS picks pods in turn, and the check before a call takes a turn, so rare calls may reach only half of the pods',
+      'choose another mode or IPVS scheduler, or annotate the calling namespaces with sigil/connect-check=false',
+    ),
+  ];
 }
 
 function dataPlaneFindings({ name, showClusterIps, allowChaining }: DataPlane): Finding[] {

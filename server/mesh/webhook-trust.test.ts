@@ -86,3 +86,31 @@ test('k8s check reports an empty caBundle, and Cilium settings that break the me
     '',
   );
 });
+
+test('k8s check warns of kube-proxy only in IPVS mode with a round-robin scheduler', async () => {
+  for (const [name, mode, scheduler, isSkewed] of [
+    ['kube-proxy', 'ipvs', '""', true],
+    ['kube-proxy-config', '"ipvs"', 'wrr', true],
+    ['kube-proxy', 'ipvs', 'lc', false],
+    ['kube-proxy', '""', '""', false],
+  ] as const) {
+    const data = { config: `ipvs:\n  scheduler: ${scheduler}\nmode: ${mode}\n` };
+    const api = {
+      get: (path: string) => Promise.resolve(path.endsWith(`/${name}`) ? { data } : {}),
+    };
+    const findings = await checkMesh('main', api, 0, signal);
+    assert.equal(
+      JSON.stringify(findings).includes('sigil/connect-check=false'),
+      isSkewed,
+      data.config,
+    );
+  }
+});
+
+test("k8s check warns when it cannot read kube-proxy's mode", async () => {
+  const api = { get: () => Promise.reject(new Error('timed out')) };
+  assert.match(
+    JSON.stringify(await checkMesh('main', api, 0, signal)),
+    /its mode could not be read: timed out/,
+  );
+});

@@ -2,7 +2,7 @@
 # Warning: new bytes in a served listener close the connections of running sidecars when their agent is upgraded.
 arguments: = strict/arguments
 bootstrap:
-  node: {metadata: {identity: default, trustDomain: example.test, fetchTimeout: 0s, httpPorts: ""}}
+  node: {metadata: {identity: default, trustDomain: example.test, fetchTimeout: 0s, httpPorts: "", signals: blocks}}
   admin: = strict/admin
   stats_flush_on_admin: true
   deferred_stat_options: {enable_deferred_creation_stats: true}
@@ -17,8 +17,9 @@ bootstrap:
       freebind: false
       per_connection_buffer_limit_bytes: 131072
       tcp_keepalive: {keepalive_time: 15, keepalive_interval: 5, keepalive_probes: 30}
+      socket_options: [{level: 1, name: 7, int_value: 212992}]
       listener_filters: = strict/inbound/listener_filters
-      listener_filters_timeout: 15s
+      listener_filters_timeout: 13s
       continue_on_listener_filters_timeout: true
       filter_chains:
       - {name: loop}
@@ -117,4 +118,5 @@ rules:
     meta l4proto tcp reject with tcp reset
     }
     }
+- = strict/sigil_guard
 - = strict/sigil_failures

@@ -2,7 +2,7 @@
 # Warning: new bytes in a served listener close the connections of running sidecars when their agent is upgraded.
 arguments: = strict/arguments
 bootstrap:
-  node: {metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 0s, httpPorts: ""}}
+  node: {metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 0s, httpPorts: "", signals: blocks}}
   admin: = strict/admin
   stats_flush_on_admin: true
   deferred_stat_options: {enable_deferred_creation_stats: true}
@@ -17,8 +17,9 @@ bootstrap:
       freebind: true
       per_connection_buffer_limit_bytes: 131072
       tcp_keepalive: {keepalive_time: 15, keepalive_interval: 5, keepalive_probes: 30}
+      socket_options: [{level: 1, name: 7, int_value: 212992}]
       listener_filters: = strict/inbound/listener_filters
-      listener_filters_timeout: 15s
+      listener_filters_timeout: 13s
       continue_on_listener_filters_timeout: true
       filter_chains:
       - {name: loop}
@@ -151,6 +152,31 @@ rules:
     chain refuse_closed {
     socket transparent 0-1 return
     meta l4proto tcp reject with tcp reset
+    }
+    }
+- name: sigil_guard
+  parts:
+  - table inet sigil_guard; delete table inet sigil_guard; table inet sigil_guard {
+  - set blocked4 { type ipv4_addr; flags dynamic, timeout; timeout 30s; size 65535; }
+  - set blocked6 { type ipv6_addr; flags dynamic, timeout; timeout 30s; size 65535; }
+  - set enforced { type inet_proto; flags dynamic; size 8; }
+  - = strict/sigil_guard/chain sending
+  - = strict/sigil_guard/chain receiving
+  - = strict/sigil_guard/chain opening
+  - = strict/sigil_guard/chain from_sidecar
+  - = strict/sigil_guard/chain signal
+  - |-
+    chain unlisted {
+    ip daddr { 127.0.0.1, 0.0.0.0 } return
+    ip6 daddr { ::1, :: } return
+    tcp dport 53 return
+    ct state invalid drop
+    ct mark set ct mark | 0x04000000
+    }
+  - = strict/sigil_guard/chain first_bytes
+  - |-
+    chain withhold {
+    counter reject with tcp reset
     }
     }
 - name: sigil_failures

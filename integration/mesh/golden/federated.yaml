@@ -3,7 +3,13 @@
 arguments: = strict/arguments
 bootstrap:
   node:
-    metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 0s, httpPorts: "8080", callers: federated}
+    metadata:
+      identity: spiffe://example.test/ns/shop/sa/orders
+      trustDomain: example.test
+      fetchTimeout: 0s
+      httpPorts: "8080"
+      signals: blocks
+      callers: federated
   admin: = http-policy/admin
   stats_flush_on_admin: true
   deferred_stat_options: {enable_deferred_creation_stats: true}
@@ -18,8 +24,9 @@ bootstrap:
       freebind: true
       per_connection_buffer_limit_bytes: 131072
       tcp_keepalive: {keepalive_time: 15, keepalive_interval: 5, keepalive_probes: 30}
+      socket_options: [{level: 1, name: 7, int_value: 212992}]
       listener_filters: = strict/inbound/listener_filters
-      listener_filters_timeout: 15s
+      listener_filters_timeout: 13s
       continue_on_listener_filters_timeout: true
       filter_chains:
       - {name: loop}

@@ -2,7 +2,13 @@
 # Warning: new bytes in a served listener close the connections of running sidecars when their agent is upgraded.
 arguments: = strict/arguments
 bootstrap:
-  node: {metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 15s, httpPorts: "8080,8081"}}
+  node:
+    metadata:
+      identity: spiffe://example.test/ns/shop/sa/orders
+      trustDomain: example.test
+      fetchTimeout: 15s
+      httpPorts: 8080,8081
+      signals: blocks policy
   admin: = http-policy/admin
   stats_flush_on_admin: true
   deferred_stat_options: {enable_deferred_creation_stats: true}
@@ -17,6 +23,7 @@ bootstrap:
       freebind: true
       per_connection_buffer_limit_bytes: 131072
       tcp_keepalive: {keepalive_time: 15, keepalive_interval: 5, keepalive_probes: 30}
+      socket_options: [{level: 1, name: 7, int_value: 212992}]
       listener_filters: = permissive/inbound/listener_filters
       listener_filters_timeout: 5s
       continue_on_listener_filters_timeout: true

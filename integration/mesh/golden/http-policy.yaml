@@ -2,7 +2,8 @@
 # Warning: new bytes in a served listener close the connections of running sidecars when their agent is upgraded.
 arguments: = strict/arguments
 bootstrap:
-  node: {metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 0s, httpPorts: "8080"}}
+  node:
+    metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 0s, httpPorts: "8080", signals: blocks}
   admin:
     address: {pipe: {path: "@sigil-proxy"}}
     allow_paths:
@@ -25,8 +26,9 @@ bootstrap:
       freebind: true
       per_connection_buffer_limit_bytes: 131072
       tcp_keepalive: {keepalive_time: 15, keepalive_interval: 5, keepalive_probes: 30}
+      socket_options: [{level: 1, name: 7, int_value: 212992}]
       listener_filters: = strict/inbound/listener_filters
-      listener_filters_timeout: 15s
+      listener_filters_timeout: 13s
       continue_on_listener_filters_timeout: true
       filter_chains:
       - {name: loop}
@@ -222,6 +224,7 @@ bootstrap:
               typed_config:
                 "@type": type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
                 source_codes:
+                  buffers: = strict/status/http_connection_manager/lua/buffers
                   metrics: = strict/status/http_connection_manager/lua/metrics
                   drain:
                     inline_string: |-

@@ -90,6 +90,31 @@ rules:
     meta l4proto tcp reject with tcp reset
     }
     }
+- name: sigil_guard
+  parts:
+  - table inet sigil_guard; delete table inet sigil_guard; table inet sigil_guard {
+  - set blocked4 { type ipv4_addr; flags dynamic, timeout; timeout 30s; size 65535; }
+  - set blocked6 { type ipv6_addr; flags dynamic, timeout; timeout 30s; size 65535; }
+  - set enforced { type inet_proto; flags dynamic; size 8; }
+  - = strict/sigil_guard/chain sending
+  - = strict/sigil_guard/chain receiving
+  - = strict/sigil_guard/chain opening
+  - = strict/sigil_guard/chain from_sidecar
+  - = strict/sigil_guard/chain signal
+  - |-
+    chain unlisted {
+    ip daddr { 127.0.0.1, 10.244.0.2 } return
+    ip6 daddr { ::1, fd00::2 } return
+    meta skgid 1337 return; tcp dport { 22, 53 } return
+    ct state invalid drop
+    ct mark set ct mark | 0x04000000
+    }
+  - = strict/sigil_guard/chain first_bytes
+  - |-
+    chain withhold {
+    counter reject with tcp reset
+    }
+    }
 - name: sigil_failures
   parts:
   - table inet sigil_failures; delete table inet sigil_failures; table inet sigil_failures {
@@ -117,9 +142,9 @@ rules:
     tcp flags & (syn | ack) != syn tcp sport { 22 } return; tcp dport { 22 } return; tcp flags & (syn | ack) != syn tcp sport { 1-8079,8081-65535 } return;
     ip daddr 10.96.0.0/12 goto check_ip;
     }
-  - set heard { typeof ct id; flags dynamic, timeout; timeout 9990ms; size 262144; }
-  - set just_probed { typeof ct id; flags dynamic, timeout; timeout 9000ms; size 262144; }
-  - set probed { typeof ct id; flags dynamic, timeout; timeout 27000ms; size 262144; }
+  - set heard { typeof ct id; flags dynamic, timeout; timeout 10020ms; size 262144; }
+  - set just_probed { typeof ct id; flags dynamic, timeout; timeout 28800ms; size 262144; }
+  - set probed { typeof ct id; flags dynamic, timeout; timeout 72000ms; size 262144; }
   - = strict/sigil_failures/chain sending
   - |-
     chain silent {

@@ -2,7 +2,7 @@
 # Warning: new bytes in a served listener close the connections of running sidecars when their agent is upgraded.
 arguments: = strict/arguments
 bootstrap:
-  node: {metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 0s, httpPorts: ""}}
+  node: {metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 0s, httpPorts: "", signals: blocks}}
   admin: = strict/admin
   stats_flush_on_admin: true
   deferred_stat_options: {enable_deferred_creation_stats: true}

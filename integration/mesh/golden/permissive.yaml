@@ -2,7 +2,8 @@
 # Warning: new bytes in a served listener close the connections of running sidecars when their agent is upgraded.
 arguments: = strict/arguments
 bootstrap:
-  node: {metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 15s, httpPorts: ""}}
+  node:
+    metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 15s, httpPorts: "", signals: blocks policy}
   admin: = strict/admin
   stats_flush_on_admin: true
   deferred_stat_options: {enable_deferred_creation_stats: true}
@@ -17,13 +18,14 @@ bootstrap:
       - {address: {socket_address: {address: "::", port_value: 15006}}}
       - {address: {socket_address: {address: 0.0.0.0, port_value: 15038}}}
       - {address: {socket_address: {address: "::", port_value: 15038}}}
-      - {address: {socket_address: {address: 0.0.0.0, port_value: 15037}}}
-      - {address: {socket_address: {address: "::", port_value: 15037}}}
-      - {address: {socket_address: {address: 0.0.0.0, port_value: 15039}}}
-      - {address: {socket_address: {address: "::", port_value: 15039}}}
+      - {address: {socket_address: {address: 0.0.0.0, port_value: 15037}}, socket_options: {}}
+      - {address: {socket_address: {address: "::", port_value: 15037}}, socket_options: {}}
+      - {address: {socket_address: {address: 0.0.0.0, port_value: 15039}}, socket_options: {}}
+      - {address: {socket_address: {address: "::", port_value: 15039}}, socket_options: {}}
       freebind: true
       per_connection_buffer_limit_bytes: 131072
       tcp_keepalive: {keepalive_time: 15, keepalive_interval: 5, keepalive_probes: 30}
+      socket_options: [{level: 1, name: 7, int_value: 212992}]
       listener_filters:
       - name: enforcement
         config_discovery:
@@ -155,7 +157,10 @@ bootstrap:
         - name: envoy.filters.network.set_filter_state
           typed_config:
             "@type": type.googleapis.com/envoy.extensions.filters.network.set_filter_state.v3.Config
-            on_new_connection: = strict/grants#2/grants/set_filter_state/on_accept
+            on_new_connection:
+            - object_key: envoy.tcp_proxy.cluster
+              format_string: {text_format_source: {inline_string: "%FILTER_STATE(sigil.cluster:PLAIN)%_unrestricted"}, omit_empty_values: true}
+              skip_if_empty: true
         - {name: envoy.filters.network.tcp_proxy, typed_config: = strict/application#2/application/typed_config}
       - {name: spiffe://, filters: = permissive/unrestricted/plaintext /filters}
       access_log:
@@ -178,6 +183,27 @@ bootstrap:
       typed_extension_protocol_options: = strict/grants/typed_extension_protocol_options
       connection_pool_per_downstream_connection: true
       transport_socket: = strict/grants/internal_upstream
+    - name: application_unrestricted
+      type: ORIGINAL_DST
+      lb_policy: CLUSTER_PROVIDED
+      connect_timeout: 30s
+      per_connection_buffer_limit_bytes: 131072
+      circuit_breakers: {thresholds: [{max_connections: 2147483647, max_pending_requests: 2147483647, max_requests: 2147483647, max_retries: 2147483647}]}
+      alt_stat_name: application
+      upstream_bind_config: {socket_options: [{level: 1, name: 12, int_value: 3}]}
+    - name: application_as_client_unrestricted
+      type: ORIGINAL_DST
+      lb_policy: CLUSTER_PROVIDED
+      connect_timeout: 30s
+      per_connection_buffer_limit_bytes: 131072
+      circuit_breakers: {thresholds: [{max_connections: 2147483647, max_pending_requests: 2147483647, max_requests: 2147483647, max_retries: 2147483647}]}
+      upstream_bind_config:
+        source_address: {address: 127.0.0.6, port_value: 0}
+        socket_options: [{level: 1, name: 25, buf_value: bG8=}, {level: 1, name: 12, int_value: 3}]
+        extra_source_addresses: [{address: {address: ::1, port_value: 0}, socket_options: {socket_options: [{level: 1, name: 12, int_value: 3}]}}]
+      upstream_connection_options: {tcp_keepalive: {keepalive_time: 2, keepalive_interval: 2, keepalive_probes: 30}}
+      cleanup_interval: 1s
+      alt_stat_name: application
 served:
   listeners: = strict/listeners#2
   clusters: []
@@ -262,6 +288,30 @@ rules:
     chain refuse_closed {
     socket transparent 0-1 return
     meta l4proto tcp reject with tcp reset
+    }
+    }
+- name: sigil_guard
+  parts:
+  - table inet sigil_guard; delete table inet sigil_guard; table inet sigil_guard {
+  - set blocked4 { type ipv4_addr; flags dynamic, timeout; timeout 30s; size 65535; }
+  - set blocked6 { type ipv6_addr; flags dynamic, timeout; timeout 30s; size 65535; }
+  - set enforced { type inet_proto; flags dynamic; size 8; }
+  - = strict/sigil_guard/chain sending
+  - = strict/sigil_guard/chain receiving
+  - |-
+    chain opening {
+    tcp sport { 15006, 15038 } ct direction reply ct original proto-dst != { 1-65535 } tcp window set 61463 tcp urgptr set 21319
+    tcp flags & ack == ack return
+    meta skuid 1337 jump from_sidecar
+    ct mark set ct mark & 4093640703
+    }
+  - = strict/sigil_guard/chain from_sidecar
+  - = strict/sigil_guard/chain signal
+  - = strict/sigil_guard/chain unlisted
+  - = strict/sigil_guard/chain first_bytes
+  - |-
+    chain withhold {
+    counter reject with tcp reset
     }
     }
 - = strict/sigil_failures

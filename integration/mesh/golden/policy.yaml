@@ -2,7 +2,7 @@
 # Warning: new bytes in a served listener close the connections of running sidecars when their agent is upgraded.
 arguments: = strict/arguments
 bootstrap:
-  node: {metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 0s, httpPorts: ""}}
+  node: {metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 0s, httpPorts: "", signals: blocks}}
   admin: = strict/admin
   stats_flush_on_admin: true
   deferred_stat_options: {enable_deferred_creation_stats: true}
@@ -17,6 +17,7 @@ bootstrap:
       freebind: true
       per_connection_buffer_limit_bytes: 131072
       tcp_keepalive: {keepalive_time: 15, keepalive_interval: 5, keepalive_probes: 30}
+      socket_options: [{level: 1, name: 7, int_value: 212992}]
       listener_filters:
       - = strict/inbound/enforcement
       - = permissive/inbound/original_dst
@@ -166,6 +167,30 @@ rules:
     chain refuse_closed {
     socket transparent 0-1 return
     meta l4proto tcp reject with tcp reset
+    }
+    }
+- name: sigil_guard
+  parts:
+  - table inet sigil_guard; delete table inet sigil_guard; table inet sigil_guard {
+  - set blocked4 { type ipv4_addr; flags dynamic, timeout; timeout 30s; size 65535; }
+  - set blocked6 { type ipv6_addr; flags dynamic, timeout; timeout 30s; size 65535; }
+  - set enforced { type inet_proto; flags dynamic; size 8; }
+  - = strict/sigil_guard/chain sending
+  - = strict/sigil_guard/chain receiving
+  - |-
+    chain opening {
+    tcp sport { 15006, 15038 } ct direction reply ct original proto-dst != { 8000-8100 } tcp window set 61463 tcp urgptr set 21319
+    tcp flags & ack == ack return
+    meta skuid 1337 jump from_sidecar
+    ct mark set ct mark & 4093640703
+    }
+  - = strict/sigil_guard/chain from_sidecar
+  - = strict/sigil_guard/chain signal
+  - = strict/sigil_guard/chain unlisted
+  - = strict/sigil_guard/chain first_bytes
+  - |-
+    chain withhold {
+    counter reject with tcp reset
     }
     }
 - = strict/sigil_failures

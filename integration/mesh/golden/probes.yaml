@@ -2,7 +2,7 @@
 # Warning: new bytes in a served listener close the connections of running sidecars when their agent is upgraded.
 arguments: = strict/arguments
 bootstrap:
-  node: {metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 0s, httpPorts: ""}}
+  node: {metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 0s, httpPorts: "", signals: blocks}}
   admin: = strict/admin
   stats_flush_on_admin: true
   deferred_stat_options: {enable_deferred_creation_stats: true}
@@ -260,7 +260,10 @@ bootstrap:
             - name: envoy.filters.http.lua
               typed_config:
                 "@type": type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
-                source_codes: {metrics: = strict/status/http_connection_manager/lua/metrics, probe: = probes/door_2/http_connection_manager/lua/probe}
+                source_codes:
+                  buffers: = strict/status/http_connection_manager/lua/buffers
+                  metrics: = strict/status/http_connection_manager/lua/metrics
+                  probe: = probes/door_2/http_connection_manager/lua/probe
             - name: envoy.filters.http.health_check
               typed_config:
                 "@type": type.googleapis.com/envoy.extensions.filters.http.health_check.v3.HealthCheck
@@ -383,4 +386,5 @@ rules:
     meta l4proto tcp reject with tcp reset
     }
     }
+- = strict/sigil_guard
 - = strict/sigil_failures

@@ -2,7 +2,7 @@
 # Warning: new bytes in a served listener close the connections of running sidecars when their agent is upgraded.
 arguments: --service-cluster sigil-sidecar --disable-hot-restart --log-level warning --concurrency 1 --drain-time-s 1 --service-node $(POD_NAMESPACE)/$(POD_NAME) --config-yaml
 bootstrap:
-  node: {metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 0s, httpPorts: ""}}
+  node: {metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 0s, httpPorts: "", signals: blocks}}
   admin:
     address: {pipe: {path: "@sigil-proxy"}}
     allow_paths:
@@ -49,6 +49,7 @@ bootstrap:
       freebind: true
       per_connection_buffer_limit_bytes: 131072
       tcp_keepalive: {keepalive_time: 15, keepalive_interval: 5, keepalive_probes: 30}
+      socket_options: [{level: 1, name: 7, int_value: 212992}]
       listener_filters:
       - name: enforcement
         config_discovery: {config_source: = strict/lds_config, type_urls: [type.googleapis.com/envoy.extensions.filters.listener.set_filter_state.v3.Config]}
@@ -64,7 +65,7 @@ bootstrap:
             factory_key: envoy.string
             format_string: {text_format_source: {inline_string: "true"}, omit_empty_values: true}
             skip_if_empty: true
-      listener_filters_timeout: 15s
+      listener_filters_timeout: 13s
       continue_on_listener_filters_timeout: true
       filter_chains:
       - {name: loop}
@@ -329,6 +330,15 @@ bootstrap:
               typed_config:
                 "@type": type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
                 source_codes:
+                  buffers:
+                    inline_string: |-
+                      pcall(function()
+                      local ffi = require('ffi')
+                      ffi.cdef('int setsockopt(int, int, int, void *, int)')
+                      for descriptor = 3, 2047 do
+                      ffi.C.setsockopt(descriptor, 1, 72, ffi.new('int[1]'), 4)
+                      end
+                      end)
                   metrics:
                     inline_string: |-
                       local sources = {
@@ -468,7 +478,7 @@ served:
   clusters:
   - name: 10.96.0.1:80
     version: nu9bxaTB921J7Qny
-    sha256: 4122fa9f95bc73b2
+    sha256: 39d22eb9ad3afcaa
     resource:
       name: 10.96.0.1:80
       type: ORIGINAL_DST
@@ -477,7 +487,9 @@ served:
       lb_policy: CLUSTER_PROVIDED
       circuit_breakers: {thresholds: [{max_connections: 2147483647, max_pending_requests: 2147483647, max_requests: 2147483647, max_retries: 2147483647}]}
       cleanup_interval: 3600s
-      upstream_bind_config: {source_address: {address: 0.0.0.0, port_value: 0}, socket_options: [{name: 2, int_value: 192}, {level: 1, name: 12, int_value: 5}]}
+      upstream_bind_config:
+        source_address: {address: 0.0.0.0, port_value: 0}
+        socket_options: [{name: 2, int_value: 192}, {level: 1, name: 12, int_value: 5}, {level: 1, name: 7, int_value: 212992}, {level: 1, name: 72, int_value: 0}]
       transport_socket:
         name: envoy.transport_sockets.tls
         typed_config:
@@ -495,7 +507,7 @@ served:
       upstream_connection_options: {tcp_keepalive: {keepalive_probes: 30, keepalive_time: 15, keepalive_interval: 5}}
   - name: 10.96.0.2:80
     version: nu9bxaTB921J7Qny
-    sha256: 362b4bc88ec57957
+    sha256: 032e5b80c40deed1
     resource:
       name: 10.96.0.2:80
       type: ORIGINAL_DST
@@ -504,13 +516,13 @@ served:
       lb_policy: CLUSTER_PROVIDED
       circuit_breakers: {thresholds: [{max_connections: 2147483647, max_pending_requests: 2147483647, max_requests: 2147483647, max_retries: 2147483647}]}
       cleanup_interval: 3600s
-      upstream_bind_config: {source_address: {address: 0.0.0.0, port_value: 0}, socket_options: [{name: 2, int_value: 192}, {level: 1, name: 12, int_value: 5}]}
+      upstream_bind_config: = strict/10.96.0.1:80/10.96.0.1:80/upstream_bind_config
       transport_socket: = strict/10.96.0.1:80/10.96.0.1:80/tls
       alt_stat_name: mesh
       upstream_connection_options: {tcp_keepalive: {keepalive_probes: 30, keepalive_time: 15, keepalive_interval: 5}}
   - name: "[fd01::1]:443"
     version: Hbe6zMpRqMSPG8H5,h2
-    sha256: 79083e3677047dad
+    sha256: 9d74cfbaa5ab0e74
     resource:
       name: "[fd01::1]:443"
       type: ORIGINAL_DST
@@ -519,7 +531,13 @@ served:
       lb_policy: CLUSTER_PROVIDED
       circuit_breakers: {thresholds: [{max_connections: 2147483647, max_pending_requests: 2147483647, max_requests: 2147483647, max_retries: 2147483647}]}
       cleanup_interval: 3600s
-      upstream_bind_config: {source_address: {address: "::", port_value: 0}, socket_options: [{level: 41, name: 16, int_value: 192}, {level: 1, name: 12, int_value: 5}]}
+      upstream_bind_config:
+        source_address: {address: "::", port_value: 0}
+        socket_options:
+        - {level: 41, name: 16, int_value: 192}
+        - {level: 1, name: 12, int_value: 5}
+        - {level: 1, name: 7, int_value: 212992}
+        - {level: 1, name: 72, int_value: 0}
       transport_socket:
         name: envoy.transport_sockets.tls
         typed_config:
@@ -540,7 +558,7 @@ served:
       upstream_connection_options: {tcp_keepalive: {keepalive_probes: 30, keepalive_time: 15, keepalive_interval: 5}}
   - name: 10.96.0.2:80/pool
     version: nu9bxaTB921J7Qny
-    sha256: 3c28d7e4e527de5e
+    sha256: 12468e7b79357af7
     resource:
       name: 10.96.0.2:80/pool
       type: ORIGINAL_DST
@@ -549,7 +567,7 @@ served:
       lb_policy: CLUSTER_PROVIDED
       circuit_breakers: {thresholds: [{max_connections: 2147483647, max_pending_requests: 2147483647, max_requests: 2147483647, max_retries: 2147483647}]}
       cleanup_interval: 3600s
-      upstream_bind_config: {source_address: {address: 0.0.0.0, port_value: 0}, socket_options: [{name: 2, int_value: 192}, {level: 1, name: 12, int_value: 5}]}
+      upstream_bind_config: = strict/10.96.0.1:80/10.96.0.1:80/upstream_bind_config
       transport_socket: = strict/10.96.0.1:80/10.96.0.1:80/tls
       alt_stat_name: mesh
       upstream_connection_options: {tcp_keepalive: {keepalive_probes: 30, keepalive_time: 15, keepalive_interval: 5}}
@@ -560,7 +578,7 @@ served:
           common_http_protocol_options: {max_headers_count: 1000, max_response_headers_kb: 1024, max_requests_per_connection: 100, max_connection_duration: 30s, idle_timeout: 1s}
   - name: 10.244.0.3:80/0
     version: nu9bxaTB921J7Qny
-    sha256: 75d27377580c3166
+    sha256: 2f35a6c63240d8d9
     resource:
       name: 10.244.0.3:80/0
       type: ORIGINAL_DST
@@ -569,7 +587,7 @@ served:
       lb_policy: CLUSTER_PROVIDED
       circuit_breakers: {thresholds: [{max_connections: 2147483647, max_pending_requests: 2147483647, max_requests: 2147483647, max_retries: 2147483647}]}
       cleanup_interval: 3600s
-      upstream_bind_config: {source_address: {address: 0.0.0.0, port_value: 0}, socket_options: [{name: 2, int_value: 192}, {level: 1, name: 12, int_value: 5}]}
+      upstream_bind_config: = strict/10.96.0.1:80/10.96.0.1:80/upstream_bind_config
       transport_socket: = strict/10.96.0.1:80/10.96.0.1:80/tls
       alt_stat_name: mesh
       upstream_connection_options: {tcp_keepalive: {keepalive_probes: 30, keepalive_time: 15, keepalive_interval: 5}}
@@ -664,6 +682,23 @@ rules:
     chain output {
     type filter hook output priority -300
     meta priority 0:5 ct original zone set 1337
+    }
+  - set own4 { type ipv4_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 262144; }
+  - set own6 { type ipv6_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 262144; }
+  - |-
+    chain output {
+    tcp flags & (syn | fin) == 0 meta skuid >= 0 return
+    oifname lo return
+    meta priority 0:5 goto own
+    tcp flags & syn == syn delete @own4 { ip daddr . tcp dport . tcp sport } return
+    tcp flags & syn == syn delete @own6 { ip6 daddr . tcp dport . tcp sport } return
+    ip daddr . tcp dport . tcp sport @own4 ct original zone set 1337
+    ip6 daddr . tcp dport . tcp sport @own6 ct original zone set 1337
+    }
+  - |-
+    chain own {
+    update @own4 { ip daddr . tcp dport . tcp sport }
+    update @own6 { ip6 daddr . tcp dport . tcp sport }
     }
     }
 - name: sigil
@@ -772,6 +807,84 @@ rules:
     meta l4proto tcp reject with tcp reset
     }
     }
+- name: sigil_guard
+  parts:
+  - table inet sigil_guard; delete table inet sigil_guard; table inet sigil_guard {
+  - set blocked4 { type ipv4_addr; flags dynamic, timeout; timeout 30s; size 65535; }
+  - set blocked6 { type ipv6_addr; flags dynamic, timeout; timeout 30s; size 65535; }
+  - set enforced { type inet_proto; flags dynamic; size 8; }
+  - |-
+    chain sending {
+    type filter hook output priority 1
+    tcp flags & syn == syn jump opening
+    oifname lo return
+    ct mark & (0x04000000 | 0x08000000) == 0x04000000 jump first_bytes
+    ip ttl 192 ip daddr @blocked4 meta priority 0:5 reject with tcp reset
+    ip6 hoplimit 192 ip6 daddr @blocked6 meta priority 0:5 reject with tcp reset
+    }
+  - |-
+    chain receiving {
+    type filter hook input priority 1
+    tcp urgptr 21319 tcp window 61463 tcp flags & (syn | ack | urg) == syn | ack ct mark set ct mark | 0x04000000
+    }
+  - |-
+    chain opening {
+    tcp sport { 15006, 15038 } ct direction reply ct original proto-dst != { 0 } tcp window set 61463 tcp urgptr set 21319
+    tcp flags & ack == ack return
+    meta skuid 1337 jump from_sidecar
+    ct mark set ct mark & 4093640703
+    }
+  - |-
+    chain from_sidecar {
+    meta priority 0:1 goto signal
+    meta priority 0:3 meta l4proto @enforced reject with tcp reset
+    ip ttl 192 delete @blocked4 { ip daddr }
+    ip6 hoplimit 192 delete @blocked6 { ip6 daddr }
+    }
+  - |-
+    chain signal {
+    ip daddr 127.0.0.1 add @enforced { meta l4proto } reject with tcp reset
+    update @blocked4 { ip daddr } reject with tcp reset
+    update @blocked6 { ip6 daddr } reject with tcp reset
+    }
+  - |-
+    chain unlisted {
+    ip daddr { 127.0.0.1, 10.244.0.2 } return
+    ip6 daddr { ::1, fd00::2 } return
+    tcp dport 53 return
+    ct state invalid drop
+    ct mark set ct mark | 0x04000000
+    }
+  - |-
+    chain first_bytes {
+    tcp doff 8 @th,256,16 0x1603 ct mark set ct mark | 0x08000000 return
+    tcp doff 8 @th,256,8 0-255 goto withhold
+    tcp doff 5 @th,160,16 0x1603 ct mark set ct mark | 0x08000000 return
+    tcp doff 5 @th,160,8 0-255 goto withhold
+    tcp doff 6 @th,192,16 0x1603 ct mark set ct mark | 0x08000000 return
+    tcp doff 6 @th,192,8 0-255 goto withhold
+    tcp doff 7 @th,224,16 0x1603 ct mark set ct mark | 0x08000000 return
+    tcp doff 7 @th,224,8 0-255 goto withhold
+    tcp doff 9 @th,288,16 0x1603 ct mark set ct mark | 0x08000000 return
+    tcp doff 9 @th,288,8 0-255 goto withhold
+    tcp doff 10 @th,320,16 0x1603 ct mark set ct mark | 0x08000000 return
+    tcp doff 10 @th,320,8 0-255 goto withhold
+    tcp doff 11 @th,352,16 0x1603 ct mark set ct mark | 0x08000000 return
+    tcp doff 11 @th,352,8 0-255 goto withhold
+    tcp doff 12 @th,384,16 0x1603 ct mark set ct mark | 0x08000000 return
+    tcp doff 12 @th,384,8 0-255 goto withhold
+    tcp doff 13 @th,416,16 0x1603 ct mark set ct mark | 0x08000000 return
+    tcp doff 13 @th,416,8 0-255 goto withhold
+    tcp doff 14 @th,448,16 0x1603 ct mark set ct mark | 0x08000000 return
+    tcp doff 14 @th,448,8 0-255 goto withhold
+    tcp doff 15 @th,480,16 0x1603 ct mark set ct mark | 0x08000000 return
+    tcp doff 15 @th,480,8 0-255 goto withhold
+    }
+  - |-
+    chain withhold {
+    counter reject with tcp reset
+    }
+    }
 - name: sigil_failures
   parts:
   - table inet sigil_failures; delete table inet sigil_failures; table inet sigil_failures {
@@ -853,9 +966,9 @@ rules:
     ip6 daddr fc00::/7 goto check_ip6
     ip6 daddr fd00::2/56 goto check_ip6
     }
-  - set heard { typeof ct id; flags dynamic, timeout; timeout 9990ms; size 262144; }
-  - set just_probed { typeof ct id; flags dynamic, timeout; timeout 9000ms; size 262144; }
-  - set probed { typeof ct id; flags dynamic, timeout; timeout 27000ms; size 262144; }
+  - set heard { typeof ct id; flags dynamic, timeout; timeout 10020ms; size 262144; }
+  - set just_probed { typeof ct id; flags dynamic, timeout; timeout 28800ms; size 262144; }
+  - set probed { typeof ct id; flags dynamic, timeout; timeout 72000ms; size 262144; }
   - |-
     chain sending {
     type filter hook output priority 0

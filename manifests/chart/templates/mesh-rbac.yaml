@@ -67,6 +67,8 @@ rules:
   - { apiGroups: [sigil.dev], resources: [clustermeshpolicies], verbs: [list, watch] }
   - { apiGroups: [sigil.dev], resources: [clustermeshpolicies/status], verbs: [patch] }
   - { apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], resourceNames: [clustermeshpolicies.sigil.dev], verbs: [get] }
+  # `k8s check` reads kube-proxy's mode.
+  - { apiGroups: [''], resources: [configmaps], resourceNames: [kube-proxy, kube-proxy-config], verbs: [get] }
   # `mesh policy suggest` takes its selectors from these.
   - { apiGroups: [apps], resources: [deployments, statefulsets, daemonsets, replicasets], verbs: [list] }
   {{- if and (include "sigil.hasCni" .) .Values.mesh.cni.repair }}

@@ -1,4 +1,4 @@
-import { scopeKey, type Table } from '../../destinations/table.ts';
+import { blockedKey, scopeKey, type Table } from '../../destinations/table.ts';
 import { deltaResponse, type DeltaRequest, type DeltaStream } from '../delta-stream.ts';
 import { typeUrls } from '../resources.ts';
 import { listenerOf, type EncodedListener } from './listener.ts';
@@ -48,14 +48,16 @@ class ListenerDelta {
   /** Returns the next update, or undefined if the changed keys do not affect this Envoy. */
   next(table: Table, changed: ReadonlySet<string>): ListenerUpdate | undefined {
     const isFirst = this.#responses === 0;
-    const concernsAll = isFirst || changed.has(scopeKey(this.#namespace));
+    const concernsAll =
+      isFirst || changed.has(scopeKey(this.#namespace)) || changed.has(blockedKey);
+    const blocked = table.get(blockedKey)?.blocked_ids;
     const listeners: EncodedListener[] = [];
     const removed: string[] = [];
     for (const key of concernsAll
       ? new Set([...table.keys(), ...this.#versions.keys()])
       : changed) {
       const destination = table.findFor(this.#namespace, key);
-      const listener = destination && listenerOf(destination);
+      const listener = destination && listenerOf(destination, blocked);
       if (listener?.version === this.#versions.get(key)) continue;
       if (listener === undefined) {
         this.#versions.delete(key);

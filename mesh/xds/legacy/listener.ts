@@ -22,7 +22,13 @@ const encoded = new WeakMap<Destination, EncodedListener>();
  * hands it the connections to its address. Envoy drains a listener whose bytes change, so an upgrade
  * that changes them closes connections.
  */
-export function listenerOf(destination: Destination): EncodedListener {
+export function listenerOf(
+  destination: Destination,
+  blocked: readonly string[] = [],
+): EncodedListener {
+  const allowed = destination.spiffe_ids.filter((id) => !blocked.includes(id));
+  if (allowed.length < destination.spiffe_ids.length)
+    return encode({ ...destination, spiffe_ids: allowed });
   const listener = encoded.get(destination) ?? encode(destination);
   encoded.set(destination, listener);
   return listener;

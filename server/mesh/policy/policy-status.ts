@@ -236,7 +236,7 @@ function findBypass({ sidecar }: Pod): string | undefined {
 /** Returns a warning for a pod that was admitted before an enforcing policy selected it. */
 export function findOpenStart({ sidecar }: Pod): string | undefined {
   return sidecar?.waitsForPolicy === false
-    ? 'accepts every caller if its sidecar starts while the agent is down; restart the pod to keep it closed in that case'
+    ? 'may accept every caller if it starts again while the agent is down, as after a reboot; restart the pod to keep it closed in that case'
     : undefined;
 }
 
