@@ -58,6 +58,7 @@ async function start(context: AgentContext): Promise<RunningAgent> {
   sockets.public?.serve([
     ...publicMethods(context, identities, workloads, tokens),
     ...sidecarMethods,
+    ...(tokenWiring && tokens ? [tokenWiring.rejectionMethod(tokens, workloads)] : []),
   ]);
 
   // Obtain the agent's own identity: attest the node, and reconnect to the server with each new

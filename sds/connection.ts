@@ -115,8 +115,10 @@ export class SdsConnection implements Publisher, ViewReader {
     for (const watcher of waiting) watcher.refresh();
   }
 
-  offer(flavour: Flavour): Offer | undefined {
-    return this.#view === undefined ? undefined : this.#deps.offers.offer(this.#view, flavour);
+  offer(flavour: Flavour, tokenDestination?: string): Offer | undefined {
+    return this.#view === undefined
+      ? undefined
+      : this.#deps.offers.offer(this.#view, flavour, tokenDestination);
   }
 
   join(watcher: Watcher): void {

@@ -76,7 +76,10 @@ export class OfferCache {
     this.#store = store;
   }
 
-  offer(view: IdentityView, flavour: Flavour): Offer {
+  offer(view: IdentityView, flavour: Flavour, tokenDestination?: string): Offer {
+    // The caller chooses the destination, so such an offer is not kept. The store still shares its secrets.
+    if (tokenDestination !== undefined)
+      return new ViewOffer(view, { ...this.#rules, tokenDestination }, flavour, this.#store);
     let byFlavour = this.#offers.get(view);
     if (byFlavour === undefined)
       this.#offers.set(view, (byFlavour = new Map<Flavour, ViewOffer>()));

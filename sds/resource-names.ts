@@ -34,7 +34,7 @@ export type NameRules = Pick<
   | 'tokens'
   | 'default_identity_order'
   | 'default_identity_hint'
->;
+> & { readonly tokenDestination?: string };
 
 /** Resolves one name, independently of the other names on the stream. */
 export function resolveName(
@@ -52,7 +52,8 @@ export function resolveName(
   if (name.startsWith(hintPrefix) && name !== hintPrefix)
     return ofHint(name.slice(hintPrefix.length), view, rules);
   if (name.startsWith(idPrefix)) return ofId(name, view, rules, flavour);
-  if (name.startsWith(tokenPrefix)) return resolveToken(name, view, rules.tokens);
+  if (name.startsWith(tokenPrefix))
+    return resolveToken(name, view, rules.tokens, rules.tokenDestination);
   return unavailable('unservable', 'neither a SPIFFE ID, a trust domain ID nor a configured name');
 }
 

@@ -2,6 +2,7 @@ import type { Clock } from '../common/clock/clock.ts';
 import { asError, SpiffeError } from '../common/errors/spiffe-error.ts';
 import type { Logger } from '../common/log/logger.ts';
 import type { LocalPeer, MessageReceiver, ServerStream } from '../common/rpc/contract.ts';
+import { tokenMetadata } from '../common/spiffe/token-source.ts';
 import type { Flavour, SdsConfig } from './config.ts';
 import type { SdsConnection, Watcher } from './connection.ts';
 import type { EnvoyGroups, BlameableStream } from './nack-trace.ts';
@@ -51,6 +52,7 @@ export class SecretStream<State extends CommonState, Event, Response>
   #outcome: Outcome | undefined;
   readonly #openedAtMs: number;
   readonly #observer: StreamObserver;
+  readonly #tokenDestination: string | undefined;
   #state: State;
   #node: EnvoyNode | undefined;
   #flavour: Flavour;
@@ -69,6 +71,7 @@ export class SecretStream<State extends CommonState, Event, Response>
     this.#connection = connection;
     this.#policy = policy;
     this.#deps = deps;
+    [this.#tokenDestination] = stream.metadata.get(tokenMetadata.destination);
     this.#state = machine.initial;
     this.#flavour = flavourOf(undefined, deps.config);
     this.#openedAtMs = Math.round(deps.clock.monotonic());
@@ -217,7 +220,7 @@ export class SecretStream<State extends CommonState, Event, Response>
       nowMs: this.#deps.clock.now(),
       // Rounded, because V8 stores small integers without an allocation.
       monotonicMs: Math.floor(this.#deps.clock.monotonic()),
-      offer: this.#connection.offer(this.#flavour),
+      offer: this.#connection.offer(this.#flavour, this.#tokenDestination),
       certificatesNotBeforeMs: this.#connection.certificatesNotBeforeMs,
       hasCapacity: this.#connection.hasCapacity(this),
     };

@@ -6,7 +6,7 @@
  */
 import { matchesIdPattern } from '../common/spiffe/id-pattern.ts';
 import type { IdentityView, TokenState } from '../common/spiffe/identity-view.ts';
-import type { TokenSource } from '../common/spiffe/token-source.ts';
+import { authorityOf, type TokenSource } from '../common/spiffe/token-source.ts';
 
 export const tokenPrefix = 'token:';
 
@@ -49,14 +49,22 @@ export function findTokenGrant(
   return { key: `${api} ${spiffeId}`, api, spiffeId, source };
 }
 
+/** `destination` is the authority to which the Envoy will send the token, if it has said so. */
 export function resolveToken(
   name: string,
   view: IdentityView,
   sources: TokenSources,
+  destination?: string,
 ): TokenTarget | { readonly kind: 'coming'; readonly reason: string } {
   const grant = findTokenGrant(name, view, sources);
   if (typeof grant === 'string') return { kind: 'token', reason: `no token: ${grant}` };
-  const { key_file: file } = grant.source;
+  const { host, key_file: file } = grant.source;
+  const meant = host && authorityOf({ ...grant.source, host });
+  if (meant !== undefined && destination !== undefined && destination !== meant)
+    return {
+      kind: 'token',
+      reason: `no token: it is for ${meant}, and this Envoy would send it elsewhere; replace the pod, or correct its bootstrap`,
+    };
   if (file !== undefined) return { kind: 'token', content: { file }, reason: `the key in ${file}` };
   const state = view.tokens?.get(grant.key);
   if (state === undefined) return { kind: 'coming', reason: 'no token has been fetched yet' };

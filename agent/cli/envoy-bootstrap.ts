@@ -42,7 +42,7 @@ const flags = {
     'A local listener that leads to another sidecar, as key=value pairs with commas: port, host, remote_port, expect (as allow), which are required, and address, name, protocol, sni, peer_id_header, max_requests_per_connection, max_connection_duration_ms; repeatable',
   ),
   api: listFlag(
-    "A port on 127.0.0.1 that leads to an outside API and adds the agent's token, as key=value pairs with commas: name (in sds.tokens), port, host, which are required, and remote_port, header, prefix; repeatable",
+    "A port on 127.0.0.1 that leads to an outside API and adds the agent's token, as key=value pairs with commas: name (in sds.tokens), port, host, which are required, and remote_port, header, prefix, rewrite_links; repeatable",
   ),
 };
 
@@ -135,6 +135,8 @@ function pairs(text: string, flag: string): Record<string, unknown> {
       object.set(key, [...((object.get(key) as string[] | undefined) ?? []), value]);
     else if (object.has(key))
       throw new SpiffeError('INVALID_ARGUMENT', `-${flag}: ${key} is given twice`);
+    else if (key === 'rewrite_links' && /^(true|false)$/.test(value))
+      object.set(key, value === 'true');
     else object.set(key, isNumeric(key) && /^\d+$/.test(value) ? Number(value) : value);
   }
   return Object.fromEntries(object);

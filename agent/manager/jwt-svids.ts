@@ -62,7 +62,7 @@ export class JwtSvids {
   /** Returns a token. Throws the server's error, CLOCKS_DISAGREE or DEADLINE_EXCEEDED. */
   async fetch(entry: RegistrationEntry, audience: readonly string[]): Promise<JwtSvid> {
     // A token with a jti is used once, so each caller gets its own.
-    if (entry.jwtSvidIncludeJti) return this.#mint(entry, audience);
+    if (entry.jwtSvidIncludeJti) return this.mint(entry, audience);
     const known = this.#use(keyOf(entry.spiffeId, audience));
     if (known === undefined) return this.#mintOnce(entry, audience).svid;
     const { clock, log } = this.#options;
@@ -117,7 +117,7 @@ export class JwtSvids {
     const key = JSON.stringify([entry.id, keyOf(entry.spiffeId, audience)]);
     const running = this.#minting.get(key);
     if (running !== undefined) return running;
-    const svid = this.#mint(entry, audience)
+    const svid = this.mint(entry, audience)
       .then((svid) => {
         this.#keep(keyOf(svid.spiffeId, audience), svid);
         return svid;
@@ -144,7 +144,8 @@ export class JwtSvids {
     this.#options.onSize?.(this.#cached.size);
   }
 
-  async #mint(entry: RegistrationEntry, audience: readonly string[]): Promise<JwtSvid> {
+  /** Returns a token with its whole lifetime left, and does not cache it. */
+  async mint(entry: RegistrationEntry, audience: readonly string[]): Promise<JwtSvid> {
     const { clock, mint } = this.#options;
     const ending = new AbortController();
     const cancel = clock.after(mintTimeoutMs, () => ending.abort(tooLate()));
@@ -200,7 +201,7 @@ function tooLate(): SpiffeError {
   return new SpiffeError('DEADLINE_EXCEEDED', 'the server did not sign the JWT-SVID in time');
 }
 
-function keyIdOf(token: string): string {
+export function keyIdOf(token: string): string {
   const header: unknown = JSON.parse(
     Buffer.from(token.split('.')[0] ?? '', 'base64url').toString(),
   );

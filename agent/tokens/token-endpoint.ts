@@ -34,11 +34,16 @@ export async function exchangeToken(
   signal: AbortSignal,
 ): Promise<Token> {
   const startedMs = clock.now();
+  const parameters = parametersOf(source, jwtSvid);
+  const [type, body] =
+    source.token_request_format === 'json'
+      ? ['application/json', JSON.stringify(parameters)]
+      : ['application/x-www-form-urlencoded', new URLSearchParams(parameters).toString()];
   const response = await sendHttps({
     url: new URL(source.url),
     method: 'POST',
-    headers: { 'content-type': 'application/x-www-form-urlencoded' },
-    body: formOf(source, jwtSvid).toString(),
+    headers: { ...source.token_request_headers, 'content-type': type },
+    body,
     ca: source.ca === undefined ? systemRoots() : [source.ca],
     verify,
     timeoutMs: 10_000,
@@ -50,7 +55,7 @@ export async function exchangeToken(
 }
 
 /** Returns the request of RFC 8693 §2.1, RFC 7523 §2.1, or RFC 7523 §2.2 with the type of OAuth's draft for SPIFFE. */
-function formOf({ grant = 'token_exchange', parameters }: TokenSource, jwtSvid: string) {
+function parametersOf({ grant = 'token_exchange', parameters }: TokenSource, jwtSvid: string) {
   const urn = 'urn:ietf:params:oauth';
   const { field, ...defaults } = {
     token_exchange: {
@@ -65,7 +70,7 @@ function formOf({ grant = 'token_exchange', parameters }: TokenSource, jwtSvid: 
       client_assertion_type: `${urn}:client-assertion-type:jwt-spiffe`,
     },
   }[grant];
-  return new URLSearchParams({ ...defaults, ...parameters, [field]: jwtSvid });
+  return { ...defaults, ...parameters, [field]: jwtSvid };
 }
 
 /** Reads a response of RFC 6749 §5.1 or §5.2. The lifetime counts from `startedMs`, when the request left. */
@@ -106,7 +111,13 @@ const answerSchema = z.object({
     .default(300),
 });
 
-const errorSchema = z.object({ error: z.string(), error_description: z.string().optional() });
+const errorSchema = z.union([
+  z.object({ error: z.string(), error_description: z.string().optional() }),
+  // The form of OpenAI's and Anthropic's errors.
+  z
+    .object({ error: z.object({ type: z.string().optional(), message: z.string() }) })
+    .transform(({ error }) => ({ error: error.type, error_description: error.message })),
+]);
 
 const knownErrors: ReadonlySet<string> = new Set([
   ...['invalid_request', 'invalid_client', 'invalid_grant', 'invalid_scope', 'invalid_target'],

@@ -27,6 +27,9 @@ export class TokenKeeper {
   readonly #backoff = new Backoff({ initialMs: minWaitMs, maxMs: 60_000 });
   /** When the next attempt starts, by the wall clock; Infinity during one. */
   #dueMs = Infinity;
+  #attemptedMs = 0;
+  /** Set by `renew`, until the next attempt starts. */
+  #isOutdated = false;
   #cancel = () => {};
   #hasEnded = false;
   readonly #startedMs: number;
@@ -42,14 +45,32 @@ export class TokenKeeper {
     this.#cancel();
   }
 
+  /** Renews the token now, or after the attempt that is under way. A failing endpoint keeps its backoff. */
+  renew(): void {
+    this.#isOutdated = true;
+    this.#renewAt(0);
+  }
+
+  /** Renews a token that the API has rejected. An application can provoke that, so the rate is bounded. */
+  rejected(): void {
+    this.#renewAt(this.#attemptedMs + rejectedWaitMs);
+  }
+
+  #renewAt(atMs: number): void {
+    if (this.#dueMs === Infinity || this.state?.error !== '') return;
+    this.#dueMs = Math.min(this.#dueMs, atMs);
+    this.#check();
+  }
+
   async #attempt(): Promise<void> {
     const { clock, fetch } = this.#options;
-    this.#dueMs = Infinity;
+    [this.#dueMs, this.#attemptedMs, this.#isOutdated] = [Infinity, clock.now(), false];
     try {
       const { token, expiresAtMs } = await fetch();
       if (expiresAtMs <= clock.now()) throw new Error('the new token has already expired');
       this.#backoff.reset();
-      this.#dueMs = clock.now() + Math.max(minWaitMs, (expiresAtMs - clock.now()) / 2);
+      const waitMs = this.#isOutdated ? 0 : (expiresAtMs - clock.now()) / 2;
+      this.#dueMs = clock.now() + Math.max(minWaitMs, waitMs);
       this.#set({ token: { value: new Secret(token), id: randomUUID(), expiresAtMs }, error: '' });
     } catch (error) {
       const askedMs = error instanceof TokenRefusal ? error.retryAfterMs : 0;
@@ -90,6 +111,7 @@ export class TokenKeeper {
 /** For this long after a restart, Envoys keep the tokens that they have. The agent does not know when those expire. */
 const startingMs = 60_000;
 const minWaitMs = 1_000;
+const rejectedWaitMs = 20_000;
 const maxRetryAfterMs = 3_600_000;
 /** Timers stand still while a machine sleeps, and tokens expire meanwhile. */
 const maxSleepMs = 10_000;

@@ -28,7 +28,7 @@ function fixture(t: TestContext) {
   const endpoint = { requests: 0, fails: undefined as (() => Promise<Token>) | undefined };
   const tokens = new Tokens({
     sources,
-    fetchJwtSvid: (token) => Promise.resolve({ token, expiresAtMs: Infinity }),
+    fetchJwtSvid: (token) => Promise.resolve({ token, expiresAtMs: Infinity, keyId: 'first' }),
     exchange: (_, svid) => {
       const token = `${svid} ${++endpoint.requests}`;
       return endpoint.fails?.() ?? Promise.resolve({ token, expiresAtMs: clock.now() + 100_000 });
@@ -61,7 +61,7 @@ function fixture(t: TestContext) {
       view: () => view,
     };
   }
-  return { clock, endpoint, connect };
+  return { clock, endpoint, connect, tokens };
 }
 
 test('Tokens makes one request for each identity, however many Envoys ask or reconnect', async (t) => {
@@ -224,4 +224,47 @@ test('a token source refuses a client secret among its parameters', () => {
     parameters: { client_secret: 'a' },
   });
   assert.match(String(error?.issues[0]?.message), /must not hold client_secret/);
+});
+
+test('Tokens renews a rejected token at most every 20 seconds, and only for its own identity', async (t) => {
+  const { clock, connect, endpoint, tokens } = fixture(t);
+  await connect(web);
+  for (const [id, requests] of [
+    [report, 1],
+    [web, 4],
+  ] as const) {
+    for (let second = 0; second < 45; second++) {
+      tokens.rejected(`token:billing:${web}`, viewOf(id));
+      await clock.advance(1_000);
+    }
+    assert.equal(endpoint.requests, requests);
+  }
+});
+
+test('Tokens renews a token at once when its JWT key is tainted or revoked', async (t) => {
+  const { connect, endpoint, tokens } = fixture(t);
+  await connect(web);
+  for (const [keyId, tainted, requests] of [
+    ['first', false, 1],
+    ['first', true, 2],
+    ['next', false, 3],
+  ] as const) {
+    tokens.bundleChanged({ jwtAuthorities: [{ keyId, tainted } as never] });
+    await settle();
+    assert.equal(endpoint.requests, requests);
+  }
+});
+
+test('resolveToken withholds a token only if the agent and Envoy name different destinations', () => {
+  const isServed = (more: object, destination?: string) =>
+    'content' in
+    resolveToken(
+      'token:a',
+      viewOf(web),
+      { a: { spiffe_ids: [web], key_file: '/key', ...more } },
+      destination,
+    );
+  const bound = { host: 'a.test' };
+  assert.ok(isServed(bound, 'a.test') && isServed(bound) && isServed({}, 'b.test'));
+  assert.ok(!isServed(bound, 'b.test') && !isServed(bound, 'a.test:8443'));
 });

@@ -2,6 +2,7 @@
 // it only if `sds.tokens` is set. A token is fetched when an Envoy first asks for it, and is shared by all with its identity.
 import type { Clock } from '../../common/clock/clock.ts';
 import type { Logger } from '../../common/log/logger.ts';
+import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { IdentityView, TokenState } from '../../common/spiffe/identity-view.ts';
 import type { Counter, Gauge, Metrics } from '../../common/telemetry/metrics.ts';
 import type { IdentitySource } from '../../sds/identity-source.ts';
@@ -11,7 +12,10 @@ import { TokenKeeper } from './token-keeper.ts';
 
 interface TokensOptions {
   readonly sources: TokenSources;
-  readonly fetchJwtSvid: (spiffeId: string, audience: string) => Promise<Token>;
+  readonly fetchJwtSvid: (
+    spiffeId: string,
+    audience: string,
+  ) => Promise<Token & { readonly keyId: string }>;
   readonly exchange?: typeof exchangeToken;
   readonly clock: Clock;
   readonly log: Logger;
@@ -24,6 +28,8 @@ export class Tokens {
   readonly #options: TokensOptions;
   /** By the key of a grant. */
   readonly #keepers = new Map<string, { readonly api: string; readonly keeper: TokenKeeper }>();
+  /** The ID of the JWT key behind each keeper's token. */
+  readonly #keyIds = new Map<string, string>();
   readonly #attempts: Counter<'api' | 'result'>;
   readonly #counts: Gauge<'api' | 'state'>;
 
@@ -102,6 +108,19 @@ export class Tokens {
     };
   }
 
+  /** Renews each token that rests on a JWT key which is tainted, or no longer in the bundle. */
+  bundleChanged({ jwtAuthorities }: Pick<Bundle, 'jwtAuthorities'>): void {
+    for (const [key, keyId] of this.#keyIds)
+      if (!jwtAuthorities.some((one) => one.keyId === keyId && !one.tainted))
+        this.#keepers.get(key)?.keeper.renew();
+  }
+
+  /** Notes that the API answered 401 to the token of this name. It counts only from a workload that may have the token. */
+  rejected(name: string, view: IdentityView): void {
+    const grant = this.#grantOf(name, view);
+    if (grant !== undefined) this.#keepers.get(grant.key)?.keeper.rejected();
+  }
+
   #grantOf(name: string, view: IdentityView): TokenGrant | undefined {
     const grant = findTokenGrant(name, view, this.#options.sources);
     return typeof grant === 'string' ? undefined : grant;
@@ -117,6 +136,7 @@ export class Tokens {
       onChange: () => this.#count(api),
       onUnused: () => {
         this.#keepers.delete(key);
+        this.#keyIds.delete(key);
         this.#count(api);
       },
     });
@@ -124,12 +144,13 @@ export class Tokens {
     return keeper;
   }
 
-  async #fetch({ api, spiffeId, source }: TokenGrant): Promise<Token> {
+  async #fetch({ api, key, spiffeId, source }: TokenGrant): Promise<Token> {
     const { clock, exchange = exchangeToken, fetchJwtSvid, log, signal } = this.#options;
     const { audience = '', url } = source;
     let failure = 'no_jwt_svid';
     try {
       const svid = await fetchJwtSvid(spiffeId, audience);
+      this.#keyIds.set(key, svid.keyId);
       failure = 'unreachable';
       const token =
         url === undefined ? svid : await exchange({ ...source, url }, svid.token, clock, signal);

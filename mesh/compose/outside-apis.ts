@@ -1,4 +1,5 @@
 /** Adds the outside APIs of a project's `x-sigil-mesh.apis` to its agent and sidecars. The chart does the same with `mesh.apis`. */
+import { tokenSourceSchema } from '../../common/spiffe/token-source.ts';
 import { keyFolderOf, type Apis } from '../webhook/outside-apis.ts';
 import type { MeshWorkload } from '../workload/workload.ts';
 import type { ComposeProject } from './project.ts';
@@ -16,9 +17,11 @@ export function tokenBlocks(apis: Apis): string {
       })
       .join(', ');
   const blocks = Object.entries(apis).map(([name, api]) => {
-    const { spiffe_ids, audience, url, grant, parameters, ca, secret } = api;
-    const key_file = secret && `${keyFolderOf(name)}/key`;
-    const source = { spiffe_ids, audience, url, grant, parameters, ca, key_file };
+    const shared = Object.entries(api).filter(([key]) => key in tokenSourceSchema().shape);
+    const source = {
+      ...Object.fromEntries(shared),
+      key_file: api.secret && `${keyFolderOf(name)}/key`,
+    };
     return `  sds { tokens "${name}" { ${pairs(source)} } }\n`;
   });
   return blocks.join('');

@@ -140,6 +140,8 @@ export interface Http2ProtocolOptions_SettingsParameter extends Fields<{ identif
 export interface Http3ProtocolOptions extends Fields<{ quic_protocol_options: CoreQuicProtocolOptions; override_stream_error_on_invalid_http_message: boolean; allow_extended_connect: boolean; allow_metadata: boolean; disable_qpack: boolean; disable_connection_flow_control_for_streams: boolean; disallow_obs_text: boolean }> {}
 export interface HttpProtocolOptions extends Fields<{ idle_timeout: Duration; max_headers_count: number; max_connection_duration: Duration; max_stream_duration: Duration; headers_with_underscores_action: HttpProtocolOptions_HeadersWithUnderscoresAction; max_requests_per_connection: number; max_response_headers_kb: number; max_connection_duration_jitter: Percent }> {}
 export type HttpProtocolOptions_HeadersWithUnderscoresAction = 'ALLOW' | 'REJECT_REQUEST' | 'DROP_HEADER';
+export interface HttpService extends Fields<{ http_uri: HttpUri; request_headers_to_add: readonly HeaderValueOption[]; formatters: readonly TypedExtensionConfig[] }> {}
+export interface HttpUri extends Fields<{ uri: string; cluster: string; timeout: Duration }> {}
 export interface JsonFormatOptions extends MapOf<never> {}
 export interface KeepaliveSettings extends Fields<{ interval: Duration; timeout: Duration; interval_jitter: Percent; connection_idle_interval: Duration }> {}
 export interface KeyValueAppend extends Fields<{ action: KeyValueAppend_KeyValueAppendAction; record: KeyValuePair }> {}
@@ -319,6 +321,7 @@ export type AccessLogType = 'NotSet' | 'TcpUpstreamConnected' | 'TcpPeriodic' | 
 export interface ExpressionFilter extends Fields<{ expression: string; cel_config: CelExpressionConfig }> {}
 export interface CommonGrpcAccessLogConfig extends Fields<{ log_name: string; grpc_service: GrpcService; buffer_flush_interval: Duration; buffer_size_bytes: number; filter_state_objects_to_log: readonly string[]; transport_api_version: ApiVersion; grpc_stream_retry_policy: CoreRetryPolicy; custom_tags: readonly CustomTag[] }> {}
 export interface TcpGrpcAccessLogConfig extends Fields<{ common_config: CommonGrpcAccessLogConfig }> {}
+export interface OpenTelemetryAccessLogConfig extends Fields<{ disable_builtin_labels: boolean; stat_prefix: string; formatters: readonly TypedExtensionConfig[]; http_service: HttpService; grpc_service: GrpcService; log_name: string; buffer_flush_interval: Duration; buffer_size_bytes: number; filter_state_objects_to_log: readonly string[]; custom_tags: readonly CustomTag[]; resource_detectors: readonly TypedExtensionConfig[] }> {}
 export interface AccessLoggersStatsConfig extends Fields<{ histograms: readonly Config_Histogram[]; counters: readonly Config_Counter[]; gauges: readonly Config_Gauge[]; stats_scope: Scope }> {}
 export interface Config_Counter extends Fields<{ stat: Config_Stat; value_format: string; value_fixed: number }> {}
 export interface Config_Gauge extends Fields<{ stat: Config_Stat; value_format: string; value_fixed: number; add_subtract: Config_Gauge_PairedAddSubtract; set: Config_Gauge_Set }> {}
@@ -504,6 +507,7 @@ export interface Messages {
   'envoy.config.overload.v3.ScaleTimersOverloadActionConfig': ScaleTimersOverloadActionConfig;
   'envoy.extensions.access_loggers.filters.cel.v3.ExpressionFilter': ExpressionFilter;
   'envoy.extensions.access_loggers.grpc.v3.TcpGrpcAccessLogConfig': TcpGrpcAccessLogConfig;
+  'envoy.extensions.access_loggers.open_telemetry.v3.OpenTelemetryAccessLogConfig': OpenTelemetryAccessLogConfig;
   'envoy.extensions.access_loggers.stats.v3.Config': AccessLoggersStatsConfig;
   'envoy.extensions.bootstrap.internal_listener.v3.InternalListener': InternalListener;
   'envoy.extensions.clusters.dns.v3.DnsCluster': DnsCluster;

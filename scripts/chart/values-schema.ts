@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { reservedHeaders } from '../../common/spiffe/token-source.ts';
 
 /** Every key is optional, because Helm removes those that are set to null. */
 const block = (shape: z.ZodRawShape) => z.strictObject(shape).partial();
@@ -97,6 +98,13 @@ const meshServices = z.record(
   }),
 );
 
+const headers = z.record(
+  matching(/^[-a-z\d]{1,64}$/, 'a header name in lower case').meta({
+    not: { enum: reservedHeaders },
+  }),
+  matching(/^[ -~]{1,256}$/, '1 to 256 ASCII characters'),
+);
+
 /** Agents and the webhook would not start with a wrong value, so Helm refuses what they refuse. */
 const meshApis = z.record(
   matching(
@@ -124,6 +132,10 @@ const meshApis = z.record(
     url: matching(/^https:\/\/[^\s/@#]+(\/[^\s#]*)?$/, 'an https:// URL').optional(),
     grant: z.enum(['token_exchange', 'jwt_bearer', 'client_assertion']).optional(),
     parameters: textMap.optional(),
+    token_request_format: z.enum(['form', 'json']).optional(),
+    token_request_headers: headers.optional(),
+    request_headers: headers.optional(),
+    rewrite_links: z.boolean().optional(),
     secret: segment.optional(),
   }),
 );

@@ -11,6 +11,7 @@ export const written = [
   ...[
     'access_loggers.filters.cel.v3.ExpressionFilter',
     'access_loggers.grpc.v3.TcpGrpcAccessLogConfig',
+    'access_loggers.open_telemetry.v3.OpenTelemetryAccessLogConfig',
     'access_loggers.stats.v3.Config',
     'bootstrap.internal_listener.v3.InternalListener',
     'clusters.dns.v3.DnsCluster',

@@ -16,6 +16,9 @@
 {{- if or (and $api.url $api.secret) (and (or $api.grant $api.parameters) (not $api.url)) }}
 {{- fail (printf "mesh.apis.%s: grant and parameters need url, and url excludes secret" $name) }}
 {{- end }}
+{{- if and (or $api.token_request_format $api.token_request_headers) (not $api.url) }}
+{{- fail (printf "mesh.apis.%s: token_request_format and token_request_headers need url" $name) }}
+{{- end }}
 {{- end }}
 {{- if and ((.oidcDiscovery).ingress).enabled (not .oidcDiscovery.issuer) }}
 {{- fail "oidcDiscovery.ingress.enabled: needs oidcDiscovery.issuer" }}
