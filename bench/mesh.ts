@@ -2,7 +2,7 @@
  * Measures the cost of the mesh: a meshed call against a direct one, bulk transfers against the same sidecars without TLS, the
  * time of `connect()`, the rules against those of 0.4, and a large destination table on a full node.
  *
- * usage: mesh.ts [--part calls,bulk,connect,rules,table] [--rounds 5] [--services 5000] [--pods 50000] [--sidecars 30]
+ * usage: mesh.ts [--part calls,bulk,windows,connect,rules,table] [--rounds 5] [--services 5000] [--pods 50000] [--sidecars 30]
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -20,7 +20,7 @@ import { cpuMs, exactCpuMs } from './process-use.ts';
 const flag = (initial: string) => ({ type: 'string', default: initial }) as const;
 const { values } = parseArgs({
   options: {
-    part: flag('calls,bulk,connect,rules,table'),
+    part: flag('calls,bulk,windows,connect,rules,table'),
     rounds: flag('5'),
     services: flag('5000'),
     pods: flag('50000'),
@@ -44,6 +44,7 @@ try {
   await lab.startAgent();
   if (values.part.includes('calls')) await calls();
   if (values.part.includes('bulk')) await bulk();
+  if (values.part.includes('windows')) await windows();
   if (values.part.includes('connect')) await connects();
   if (values.part.includes('rules')) await rules();
   if (values.part.includes('table')) await table();
@@ -65,7 +66,11 @@ async function pairOf(
   const [client, server] = [await lab.addPod(), await lab.addPod('application')];
   if (options === undefined) return { name, client, server, sidecars: [] };
   if (account !== 'plaintext')
-    lab.table.change([rowOf(server.service, 8080, [account], 'shop', { is_pooled: isPooled })]);
+    lab.table.change(
+      [8080, 9000].map((port) =>
+        rowOf(server.service, port, [account], 'shop', { is_pooled: isPooled }),
+      ),
+    );
   const sidecars = [
     await lab.inject(client, account, mode, options),
     await lab.inject(server, account, mode, options),
@@ -79,13 +84,14 @@ async function runLoad(
   { name, client, server, sidecars }: Pair,
   path: string,
   args: readonly string[],
+  isHttp2 = false,
 ) {
   const log = join(folder, 'requests');
   const cpu = () => sum(sidecars.map(({ pid }) => exactCpuMs(pid)));
   const before = cpu();
-  const url = `http://${server.service}:8080${path}`;
+  const url = `http://${server.service}:${isHttp2 ? 9000 : 8080}${path}`;
   const output = await text(
-    client.spawn(...h2load, '--h1', ...args, '--log-file', log, url).stdout,
+    client.spawn(...h2load, ...(isHttp2 ? [] : ['--h1']), ...args, '--log-file', log, url).stdout,
   );
   assert.match(output, / 0 failed, 0 errored/, `${name}: ${output.slice(-700)}`);
   const times = readFileSync(log, 'utf8')
@@ -179,6 +185,21 @@ async function bulk(): Promise<void> {
       return { 'MiB/s': rate * answerMib, 'CPU of both sidecars, µs for a MiB': cpuUs / answerMib };
     });
   }
+  for (const one of pairs.flatMap(({ sidecars }) => sidecars)) one.stop();
+}
+
+/** Prints what the small HTTP/2 window of a stream costs a download through an HTTP port. */
+async function windows(): Promise<void> {
+  const annotations = { 'sigil/http-ports': '9000' };
+  const edit = (argument: string) => argument.replaceAll(/"initial_\w+_window_size":\d+,/g, '');
+  const pairs = [
+    await pairOf("Envoy's windows", { annotations, edit }),
+    await pairOf("Sigil's windows", { annotations }),
+  ];
+  await compare('512 MiB over HTTP/2', pairs, async (pair) => {
+    const { rate, cpuUs } = await runLoad(pair, '/bulk', ['-n', '32'], true);
+    return { 'MiB/s': rate * 16, 'CPU of both sidecars, µs for a MiB': cpuUs / 16 };
+  });
   for (const one of pairs.flatMap(({ sidecars }) => sidecars)) one.stop();
 }
 

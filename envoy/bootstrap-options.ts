@@ -5,7 +5,7 @@ import { findNearMiss } from '../common/config/near-miss.ts';
 import { SpiffeError } from '../common/errors/spiffe-error.ts';
 import { idPatternSchema, isIdPattern, isSpiffeId } from '../common/spiffe/id-pattern.ts';
 import { parseSpiffeId, trustDomainOf } from '../common/spiffe/spiffe-id.ts';
-import { apiHostFields, apiNameSchema } from './outside-api.ts';
+import { apiHostFields, apiNameSchema } from './outside-api-options.ts';
 
 /**
  * The maximum length of a Unix socket path: `sun_path` holds 108 bytes including the terminating

@@ -23,8 +23,9 @@ import {
   type UpstreamOptions,
 } from './bootstrap-options.ts';
 import { httpFilters, inboundRoute, tcpFilters, upstreamRoute } from './filters.ts';
+import { internalListeners, limits } from './http-options.ts';
 import { outsideApiParts } from './outside-api.ts';
-import { downstreamTls, tokenSecret, upstreamTls } from './tls-contexts.ts';
+import { downstreamTls, tokenOrigin, upstreamTls } from './tls-contexts.ts';
 import { durationOf, socketAddress, typedConfig } from './messages.ts';
 
 /**
@@ -51,7 +52,7 @@ export function buildBootstrap(options: BootstrapOptions, buildInbound = inbound
   const inbound = options.inbound.map((one) => buildInbound(options, one));
   const upstreams = options.upstreams.map((one) => upstreamParts(options, one));
   const parts = [...inbound, ...upstreams];
-  const apis = options.apis.map((api) => outsideApiParts(api, tokenSecret(options, api.name)));
+  const apis = options.apis.map((api) => outsideApiParts(api, tokenOrigin(options)));
   const admin: Admin = {
     address: socketAddress(options.admin_address, options.admin_port),
     // Through the other pages, a local process could make Envoy log its tokens.
@@ -61,6 +62,7 @@ export function buildBootstrap(options: BootstrapOptions, buildInbound = inbound
     node: { id: options.node_id, cluster: options.node_cluster },
     admin: options.admin_port === 0 ? undefined : admin,
     overload_manager: connectionLimit(options.max_connections),
+    bootstrap_extensions: apis.length > 0 ? [internalListeners] : undefined,
     static_resources: {
       // Envoy requires the SDS cluster to precede the static clusters that use it.
       clusters: [
@@ -68,7 +70,7 @@ export function buildBootstrap(options: BootstrapOptions, buildInbound = inbound
         ...parts.map((part) => part.cluster),
         ...apis.flatMap((api) => api.clusters),
       ],
-      listeners: [...parts, ...apis].map((part) => part.listener),
+      listeners: [...parts.map((part) => part.listener), ...apis.flatMap((api) => api.listeners)],
     },
   } satisfies Bootstrap;
 }
@@ -142,6 +144,7 @@ export function inboundParts(options: BootstrapOptions, inbound: InboundOptions)
       name: cluster,
       ...discovery(inbound.app_address),
       connect_timeout: '1s',
+      ...(inbound.protocol === 'http' && limits),
       load_assignment: loadAssignment(cluster, endpoint),
     },
   };
@@ -165,7 +168,7 @@ function upstreamParts(options: BootstrapOptions, upstream: UpstreamOptions): Pa
       name,
       ...discovery(upstream.host),
       connect_timeout: '5s',
-      ...(upstream.protocol === 'http' ? connectionLimits(upstream) : {}),
+      ...(upstream.protocol === 'http' && { ...limits, ...connectionLimits(upstream) }),
       transport_socket: upstreamTls(options, upstream.expect, upstream.sni),
       load_assignment: loadAssignment(name, endpoint),
     },
@@ -173,13 +176,13 @@ function upstreamParts(options: BootstrapOptions, upstream: UpstreamOptions): Pa
 }
 
 function connectionLimits(upstream: UpstreamOptions): Omit<Cluster, 'name'> {
-  const limits: HttpProtocolOptions = {
+  const own: HttpProtocolOptions = {
     max_requests_per_connection: upstream.max_requests_per_connection,
     ...lifetime(upstream),
   };
-  if (Object.values(limits).every((limit) => limit === undefined)) return {};
+  if (Object.values(own).every((limit) => limit === undefined)) return {};
   return http2Options({
-    common_http_protocol_options: limits,
+    common_http_protocol_options: own,
     explicit_http_config: { http_protocol_options: {} },
   });
 }

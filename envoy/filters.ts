@@ -1,4 +1,5 @@
 import type { Duration, Filter, HttpConnectionManager, Route } from '../proto/gen/envoy-config.js';
+import { managerSettings, routeSettings } from './http-options.ts';
 import { typedConfig } from './messages.ts';
 
 interface HttpFilters {
@@ -31,6 +32,7 @@ export function httpFilters(options: HttpFilters): Filter[] {
         };
   const manager: HttpConnectionManager = {
     stat_prefix: options.name,
+    ...managerSettings,
     ...peer,
     ...lifetime,
     http_filters: [
@@ -73,7 +75,7 @@ export function tcpFilters(options: TcpFilters): Filter[] {
 }
 
 export function inboundRoute(cluster: string): Route {
-  return { match: { prefix: '/' }, route: { cluster, timeout: '0s' } };
+  return { match: { prefix: '/' }, route: { cluster, ...routeSettings } };
 }
 
 export function upstreamRoute(cluster: string, peerIdHeader: string | undefined): Route {

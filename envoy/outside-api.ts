@@ -2,8 +2,13 @@
  * Builds a loopback port that leads to exactly one outside HTTPS host, and adds a token from SDS to each request. Nothing in a
  * request can choose another host, and without a token no request leaves.
  */
-import { z } from 'zod';
+import { authorityOf, tokenMetadata } from '../common/spiffe/token-source.ts';
 import type {
+  AccessLog,
+  AccessLogFilter,
+  ConfigSource,
+  GrpcService,
+  HeaderValueOption,
   Cluster,
   Endpoint,
   Filter,
@@ -12,99 +17,90 @@ import type {
   Route,
   RouteAction,
   RouteMatch,
-  SdsSecretConfig,
   UpstreamsHttpHttpProtocolOptions,
 } from '../proto/gen/envoy-config.js';
+import {
+  http1FromClients,
+  http2ToServers,
+  limits,
+  managerSettings,
+  retrySafe,
+  routeSettings,
+} from './http-options.ts';
 import { extension, socketAddress, typedConfig } from './messages.ts';
-
-export const apiNameSchema = z
-  .string()
-  .regex(
-    /^[a-z]([-a-z\d]{0,38}[a-z\d])?$/,
-    'must be up to 40 lower-case letters, digits and inner dashes, and start with a letter',
-  );
-
-/** Where an API is, and how it takes its token. */
-export const apiHostFields = {
-  host: z
-    .string()
-    .regex(
-      /^(?=.{1,253}$)([-a-z\d]+\.)*[a-z][-a-z\d]*$/,
-      'must be a DNS name in lower case, without scheme or port',
-    ),
-  remote_port: z.int().min(1).max(65_535).default(443),
-  header: z
-    .string()
-    .regex(/^[-a-z\d]{1,64}$/, 'must be a header name in lower case')
-    .default('authorization'),
-  /** By default `Bearer ` in the header `authorization`, and nothing in another. */
-  prefix: z
-    .string()
-    .regex(/^[ -~]{0,64}$/, 'must be up to 64 ASCII characters')
-    .optional(),
-  /** By default the CAs of Envoy's machine or image. */
-  ca: z.string().includes('-----BEGIN CERTIFICATE-----', 'must be certificates in PEM').optional(),
-};
-
-export interface OutsideApi extends z.output<z.ZodObject<typeof apiHostFields>> {
-  readonly name: string;
-  /** The port on 127.0.0.1. */
-  readonly port: number;
-}
+import { linksFilter, linksSettings } from './outside-api-links.ts';
+import type { OutsideApi } from './outside-api-options.ts';
+import { tokenCheckRoute, tunnelTo } from './outside-api-tunnel.ts';
 
 /** How long Envoy's start waits for a token. A pod must start without one. */
 export const tokenFetchTimeoutMs = 5_000;
 
-/** Returns the SDS name of an API's token. Without `spiffeId`, the agent chooses among the workload's identities. */
-export function tokenName(api: string, spiffeId: string | undefined): string {
-  return spiffeId === undefined ? `token:${api}` : `token:${api}:${spiffeId}`;
+/** How Envoy asks for a token. Without `spiffeId`, the agent chooses among the workload's identities. */
+export interface TokenOrigin {
+  readonly spiffeId: string | undefined;
+  readonly sds: ConfigSource;
 }
 
-/** `secret` is the SdsSecretConfig of the token. `clusterFields` are added to both clusters. */
-export function outsideApiParts(
-  api: OutsideApi,
-  secret: SdsSecretConfig,
-  clusterFields: Cluster = {},
-) {
+/** Returns resources that need the bootstrap extension `internalListeners`. `clusterFields` are added to the cluster that dials the API. */
+export function outsideApiParts(api: OutsideApi, origin: TokenOrigin, clusterFields: Cluster = {}) {
   const name = `api_${api.name}`;
+  const tunnel = tunnelTo(api, tunnelName(api));
   const listener: Listener = {
     name,
     address: socketAddress('127.0.0.1', api.port),
-    filter_chains: [{ filters: [manager(api, name, secret)] }],
+    filter_chains: [{ filters: [manager(api, name, origin)] }],
   };
   // Few servers accept a websocket over HTTP/2.
   const protocols: Record<string, UpstreamsHttpHttpProtocolOptions> = {
-    [name]: { auto_config: {} },
+    [name]: { auto_config: { http2_protocol_options: http2ToServers } },
     [`${name}_http1`]: http1Only,
   };
-  const clusters = Object.entries(protocols).map(([own, options]) => ({
-    ...cluster(api, own, options),
-    ...clusterFields,
-  }));
-  return { listener, clusters };
+  const clusters = Object.entries(protocols).map(([own, options]) => cluster(api, own, options));
+  return {
+    listeners: [listener, tunnel.listener],
+    clusters: [...clusters, { ...tunnel.cluster, ...clusterFields }],
+  };
 }
+
+const tunnelName = ({ port }: OutsideApi) => `api_${port}`;
 
 const http1Only: UpstreamsHttpHttpProtocolOptions = {
   explicit_http_config: { http_protocol_options: {} },
 };
 
-function manager(api: OutsideApi, name: string, secret: SdsSecretConfig): Filter {
+function manager(api: OutsideApi, name: string, { spiffeId, sds }: TokenOrigin): Filter {
+  const secret = spiffeId === undefined ? `token:${api.name}` : `token:${api.name}:${spiffeId}`;
+  const agentWith = (key: string, value: string): GrpcService => ({
+    ...sds.api_config_source?.grpc_services?.[0],
+    initial_metadata: [{ key, value }],
+  });
+  const forHost = agentWith(tokenMetadata.destination, authorityOf(api));
   const { header, prefix = header === 'authorization' ? 'Bearer ' : '' } = api;
   const credential = extension('http.injected_credentials.generic', 'Generic', {
-    credential: secret,
+    credential: {
+      name: secret,
+      sds_config: {
+        ...sds,
+        api_config_source: { ...sds.api_config_source, grpc_services: [forHost] },
+      },
+    },
     header,
     header_value_prefix: prefix,
   });
   const noToken: ResponseMapper = {
-    filter: { status_code_filter: { comparison: { op: 'EQ', value: { default_value: 401 } } } },
+    filter: isUnauthorized,
     status_code: 503,
-    body: {
-      inline_string: `sigil: no token for the API ${api.name}; "sigil-agent sds list" at the agent of this node says why\n`,
+    body_format_override: {
+      text_format_source: {
+        inline_string:
+          'sigil: no token for the API %CEL(xds.virtual_host_name)%; "sigil-agent sds list" at the agent of this node says why\n',
+      },
     },
   };
   return extension('filters.network.http_connection_manager', 'HttpConnectionManager', {
     stat_prefix: name,
-    stream_idle_timeout: '0s',
+    ...managerSettings,
+    http_protocol_options: http1FromClients,
     generate_request_id: false,
     server_header_transformation: 'PASS_THROUGH',
     scheme_header_transformation: { match_upstream: true },
@@ -112,10 +108,13 @@ function manager(api: OutsideApi, name: string, secret: SdsSecretConfig): Filter
     route_config: {
       // Some gateways route by these.
       request_headers_to_remove: ['x-forwarded-proto', 'x-forwarded-host', 'forwarded'],
+      request_headers_to_add: api.request_headers && literalHeaders(api.request_headers),
+      ignore_port_in_host_matching: true,
       virtual_hosts: [
         {
-          name,
-          domains: ['127.0.0.1', 'localhost'].flatMap((host) => [host, `${host}:${api.port}`]),
+          name: api.name,
+          ...(api.rewrite_links && linksSettings(authorityOf(api), api.port)),
+          domains: ['127.0.0.1', 'localhost'],
           routes: routes(api, name),
         },
       ],
@@ -125,51 +124,73 @@ function manager(api: OutsideApi, name: string, secret: SdsSecretConfig): Filter
         overwrite: true,
         credential,
       }),
+      ...(api.rewrite_links ? [linksFilter] : []),
       extension('filters.http.router', 'Router', { suppress_envoy_headers: true }),
     ],
     // It applies only to Envoy's own answers, and not to a 401 of the API.
     local_reply_config: { mappers: [noToken] },
+    access_log: [reportRejections(agentWith(tokenMetadata.name, secret))],
   });
 }
 
-function routes({ host, remote_port: port }: OutsideApi, cluster: string): Route[] {
+const isUnauthorized: AccessLogFilter = {
+  status_code_filter: { comparison: { op: 'EQ', value: { default_value: 401 } } },
+};
+
+/** Tells the agent of the API's 401s, with nothing of the request. An agent serves Envoy's own access log only in the mesh. */
+function reportRejections(agent: GrpcService): AccessLog {
+  return {
+    ...extension('access_loggers.open_telemetry', 'OpenTelemetryAccessLogConfig', {
+      grpc_service: agent,
+    }),
+    filter: isUnauthorized,
+  };
+}
+
+/** Envoy reads `%` in a value as the start of a command. */
+function literalHeaders(headers: Readonly<Record<string, string>>): HeaderValueOption[] {
+  return Object.entries(headers).map(([key, value]): HeaderValueOption => ({
+    header: { key, value: value.replaceAll('%', '%%') },
+  }));
+}
+
+function routes(api: OutsideApi, cluster: string): Route[] {
   const withHeader = (name: string, exact: string): RouteMatch => ({
     prefix: '/',
     headers: [{ name, string_match: { exact, ignore_case: true } }],
   });
   const route: RouteAction = {
-    host_rewrite_literal: port === 443 ? host : `${host}:${port}`,
-    timeout: '0s',
+    host_rewrite_literal: authorityOf(api),
+    ...routeSettings,
+  };
+  const isSafe: RouteMatch = {
+    prefix: '/',
+    headers: [{ name: ':method', string_match: { safe_regex: { regex: 'GET|HEAD' } } }],
   };
   return [
+    tokenCheckRoute,
     // The answer would hold the token.
     { match: withHeader(':method', 'TRACE'), direct_response: { status: 405 } },
     { match: withHeader('upgrade', 'websocket'), route: { ...route, cluster: `${cluster}_http1` } },
+    { match: isSafe, route: { ...route, cluster, retry_policy: retrySafe } },
     { match: { prefix: '/' }, route: { ...route, cluster } },
   ];
 }
 
 function cluster(
-  { host, remote_port: port, ca }: OutsideApi,
+  api: OutsideApi,
   name: string,
   protocol: UpstreamsHttpHttpProtocolOptions,
 ): Cluster {
   const optionsType = 'envoy.extensions.upstreams.http.v3.HttpProtocolOptions';
-  const dns = typedConfig('envoy.extensions.clusters.dns.v3.DnsCluster', {
-    all_addresses_in_single_endpoint: true,
-    dns_lookup_family: 'ALL',
-    dns_refresh_rate: '15s',
-    dns_failure_refresh_rate: { base_interval: '1s', max_interval: '10s' },
-    typed_dns_resolver_config: extension('network.dns_resolver.cares', 'CaresDnsResolverConfig', {
-      dns_resolver_options: { no_default_search_domain: true },
-    }),
-  });
-  const endpoint: Endpoint = { address: socketAddress(host, port) };
+  const endpoint: Endpoint = {
+    address: { envoy_internal_address: { server_listener_name: tunnelName(api) } },
+  };
+  const { host, ca } = api;
   return {
     name,
-    cluster_type: { name: 'envoy.clusters.dns', typed_config: dns },
-    wait_for_warm_on_init: false,
     connect_timeout: '30s',
+    ...limits,
     load_assignment: { cluster_name: name, endpoints: [{ lb_endpoints: [{ endpoint }] }] },
     typed_extension_protocol_options: { [optionsType]: typedConfig(optionsType, protocol) },
     transport_socket: extension('transport_sockets.tls', 'UpstreamTlsContext', {

@@ -2,14 +2,13 @@ import type {
   CommonTlsContext,
   ConfigSource,
   CoreRetryPolicy,
-  SdsSecretConfig,
   SubjectAltNameMatcher,
   TlsParameters_TlsProtocol,
   TypeMatcherStringMatcher,
 } from '../proto/gen/envoy-config.js';
 import type { BootstrapOptions } from './bootstrap-options.ts';
 import { durationOf, extension, type Extension } from './messages.ts';
-import { tokenFetchTimeoutMs, tokenName } from './outside-api.ts';
+import { tokenFetchTimeoutMs, type TokenOrigin } from './outside-api.ts';
 
 /**
  * Returns a listener's TLS socket, which accepts only the SPIFFE IDs in `allow`. Session resumption
@@ -69,11 +68,12 @@ function commonTls(
   };
 }
 
-/** Returns the SdsSecretConfig of an outside API's token, which is that of the sidecar's own identity. */
-export function tokenSecret(options: BootstrapOptions, api: string): SdsSecretConfig {
-  const identity = options.svid_name.startsWith('spiffe://') ? options.svid_name : undefined;
-  const source = sdsConfig({ ...options, initial_fetch_timeout_ms: tokenFetchTimeoutMs });
-  return { name: tokenName(api, identity), sds_config: source };
+/** The tokens for outside APIs are those of the sidecar's own identity. */
+export function tokenOrigin(options: BootstrapOptions): TokenOrigin {
+  return {
+    spiffeId: options.svid_name.startsWith('spiffe://') ? options.svid_name : undefined,
+    sds: sdsConfig({ ...options, initial_fetch_timeout_ms: tokenFetchTimeoutMs }),
+  };
 }
 
 function sdsConfig(options: BootstrapOptions): ConfigSource {

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { createPublicKey, hash, randomUUID, verify, type JsonWebKey } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { createSecureServer } from 'node:http2';
+import { createSecureServer, type SecureServerOptions } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import type { Duplex } from 'node:stream';
 import type { createWebPki } from './web-pki.ts';
 
-type Pki = ReturnType<typeof createWebPki>;
+export type Pki = ReturnType<typeof createWebPki>;
 type Handler = Parameters<typeof createSecureServer>[1];
 
 export interface Received {
@@ -18,8 +18,17 @@ export interface Received {
   readonly body: string;
 }
 
-async function listen({ certPath, keyPath }: Pki, handler: Handler) {
-  const options = { cert: readFileSync(certPath), key: readFileSync(keyPath), allowHTTP1: true };
+export async function listen(
+  { certPath, keyPath }: Pki,
+  handler: Handler,
+  more: SecureServerOptions = {},
+) {
+  const options = {
+    cert: readFileSync(certPath),
+    key: readFileSync(keyPath),
+    allowHTTP1: true,
+    ...more,
+  };
   const server = createSecureServer(options, handler).on('secureConnection', (socket: Socket) =>
     socket.unref(),
   );
@@ -76,6 +85,26 @@ const grants: Record<string, [string, Record<string, string>]> = {
   ],
 };
 
+/** Verifies a JWT as RFC 7523 §3 demands, and returns its header and claims. */
+export async function verifyJwt(jwt: string, issuer: string, discovery: string, audience: string) {
+  const [header = '', payload, signature = ''] = jwt.split('.');
+  const { keys } = (await (await fetch(`${discovery}/keys`)).json()) as { keys: JsonWebKey[] };
+  const jwk = keys.find((one) => one['kid'] === claimsOf(`.${header}`)['kid']);
+  const key = {
+    key: createPublicKey({ key: jwk ?? assert.fail('unknown key'), format: 'jwk' }),
+    dsaEncoding: 'ieee-p1363',
+  } as const;
+  assert.ok(
+    verify('sha256', Buffer.from(`${header}.${payload}`), key, Buffer.from(signature, 'base64url')),
+  );
+  const { iss, aud, exp } = claimsOf(jwt);
+  assert.deepEqual(
+    [iss, [aud].flat(), Number(exp) * 1000 > Date.now()],
+    [issuer, [audience], true],
+  );
+  return { ...claimsOf(`.${header}`), ...claimsOf(jwt) };
+}
+
 /** Starts the endpoint, which finds the keys of `issuer` at `discovery`. Its tokens are `FIELD|SUBJECT|SCOPE|RANDOM`. */
 export async function startTokenEndpoint(pki: Pki, issuer: string, discovery: string) {
   const endpoint = { url: '', isDown: false, lifetimeSeconds: 600, issued: [] as string[] };
@@ -86,27 +115,7 @@ export async function startTokenEndpoint(pki: Pki, issuer: string, discovery: st
     const [field, required] = grants[type] ?? assert.fail('unknown grant');
     const jwt = form.get(field) ?? '';
     assert.deepEqual(rest, { ...required, [field]: jwt });
-    // RFC 7523 §3.
-    const [header = '', payload, signature = ''] = jwt.split('.');
-    const { keys } = (await (await fetch(`${discovery}/keys`)).json()) as { keys: JsonWebKey[] };
-    const jwk = keys.find((one) => one['kid'] === claimsOf(`.${header}`)['kid']);
-    const key = {
-      key: createPublicKey({ key: jwk ?? assert.fail('unknown key'), format: 'jwk' }),
-      dsaEncoding: 'ieee-p1363',
-    } as const;
-    assert.ok(
-      verify(
-        'sha256',
-        Buffer.from(`${header}.${payload}`),
-        key,
-        Buffer.from(signature, 'base64url'),
-      ),
-    );
-    const { iss, sub, aud, exp } = claimsOf(jwt);
-    assert.deepEqual(
-      [iss, [aud].flat(), Number(exp) * 1000 > Date.now()],
-      [issuer, [endpoint.url], true],
-    );
+    const { sub } = await verifyJwt(jwt, issuer, discovery, endpoint.url);
     return [field, sub, scope, randomUUID()].join('|');
   }
 

@@ -33,10 +33,10 @@ createServer((socket) => socket.on('error', ignore).write('greeting\n')).listen(
 createServer((socket) =>
   socket.on('error', ignore).end(`${socket.remoteAddress?.replace('::ffff:', '') ?? ''}\n`),
 ).listen(7100);
-createHttp2Server((_, response) => {
+createHttp2Server({ maxSessionMemory: 1_000 }, ({ url }, response) => {
   response.setHeader('content-type', 'application/grpc');
   response.addTrailers({ 'grpc-status': '0' });
-  response.end(Buffer.of(0, 0, 0, 0, 2, 8, 1));
+  response.end(url === '/bulk' ? bulk : Buffer.of(0, 0, 0, 0, 2, 8, 1));
 }).listen(9000);
 for (const port of [9090, 8080]) {
   createHttpServer({ keepAliveTimeout: 0 }, ({ url = '' }, response) => {

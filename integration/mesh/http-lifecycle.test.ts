@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { after, before, suite, test } from 'node:test';
 import { markedKey, policyKey } from '../../mesh/destinations/table.ts';
+import { apisSchema } from '../../mesh/webhook/outside-apis.ts';
 import { idOf, podRowOf, rowOf } from '../../testkit/mesh/mesh.ts';
 import { eventually, when } from '../harness/poll.ts';
 import type { LabPod } from './lab-network.ts';
@@ -164,4 +165,19 @@ suite('a caller that no rule allows', { concurrency: true }, () => {
     );
     assert.equal(await hold(pod, "b''"), 'closed');
   });
+});
+
+test("the check of an outside API's token passes the pod's rules", async () => {
+  const apis = apisSchema.parse({
+    mail: { host: 'localhost', audience: 'mail', spiffe_ids: ['spiffe://example.test/*'] },
+  });
+  const annotations = { 'sigil/apis': 'mail=9001', 'sigil/plaintext-networks': 'none' };
+  const sidecar = await lab.inject(await lab.addPod(), 'mailer', 'strict', {
+    annotations,
+    settings: { apis },
+  });
+  await eventually('two checks arrive', async () =>
+    when((await sidecar.metric('http_downstream_rq_total', '"api_mail"')) >= 2),
+  );
+  assert.equal(await sidecar.metric('http_downstream_cx_total', '"api_mail"'), 1);
 });

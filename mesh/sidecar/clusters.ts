@@ -1,8 +1,9 @@
 /** Builds the static clusters of a sidecar. In Envoy, a cluster is a place to connect to, with the settings for that. */
+import { limits } from '../../envoy/http-options.ts';
 import { socketAddress } from '../../envoy/messages.ts';
 import type { Address, Cluster } from '../../proto/gen/envoy-config.js';
 import { transparentUpstream } from './http-settings.ts';
-import { bufferBytes, extension, staticCluster, unlimited } from './parts.ts';
+import { extension, staticCluster } from './parts.ts';
 import { sidecar } from './sidecar.ts';
 import {
   loopbackKeepalive,
@@ -10,28 +11,6 @@ import {
   networkKeepalive,
   priorityOption,
 } from './socket-options.ts';
-
-/** Cluster fields that lift Envoy's limits, so that the application decides how many connections it accepts. */
-export const limits: Omit<Cluster, 'name'> = {
-  per_connection_buffer_limit_bytes: bufferBytes,
-  circuit_breakers: {
-    thresholds: [
-      {
-        max_connections: unlimited,
-        max_pending_requests: unlimited,
-        max_requests: unlimited,
-        max_retries: unlimited,
-      },
-    ],
-  },
-};
-
-/** The bootstrap extension without which Envoy has no internal listeners. */
-export const internalListeners = extension('bootstrap.internal_listener', 'InternalListener', {
-  // A stalled connection fills this buffer as well as those on both sides of it.
-  // A size below `bufferBytes` saves that memory, and costs a bulk transfer about 3 % more CPU.
-  buffer_size_kb: 64,
-});
 
 /** Returns the cluster that hands connections, with their filter state, to an internal listener. */
 export function internalCluster(listener: string): Cluster {

@@ -1,4 +1,5 @@
 /** Builds the filter that reads the requests on a port of `sigil/http-ports`. It authorizes each, and tells the application who called. */
+import { routeSettings } from '../../envoy/http-options.ts';
 import type { Extension } from '../../envoy/messages.ts';
 import type {
   Duration,
@@ -12,7 +13,7 @@ import type {
 } from '../../proto/gen/envoy-config.js';
 import { stateKeys } from './call-state.ts';
 import { httpAccessLogs } from './http-reports.ts';
-import { retryUnseen, router, transparentManager } from './http-settings.ts';
+import { router, transparentManager } from './http-settings.ts';
 import { closingFilter } from './lua-routes.ts';
 import { extension, logIf, readState, servedFilter, setHeader } from './parts.ts';
 import { requestPolicy } from './request-policy.ts';
@@ -50,7 +51,7 @@ export function httpManager(options: HttpOptions): Extension {
       }),
       router,
     ],
-    local_reply_config: { mappers: [explainDenial(), closeWithoutApplication] },
+    local_reply_config: { mappers: [...explainDenial(), closeWithoutApplication] },
 
     // A rule must see the path that the application will act on. Otherwise `/public/../admin` would match `/public`.
     normalize_path: true,
@@ -82,11 +83,7 @@ function routes(waitsForPolicy: boolean): Route[] {
     match: { safe_regex: { regex: disguisedDots() } },
     direct_response: { status: 400 },
   };
-  const to = (cluster: string): RouteAction => ({
-    cluster,
-    timeout: '0s',
-    retry_policy: retryUnseen,
-  });
+  const to = (cluster: string): RouteAction => ({ cluster, ...routeSettings });
   const toGrants: Route = { match: { prefix: '/' }, route: to(sidecar.grants) };
   if (waitsForPolicy) return [refuseDisguisedDots, toGrants];
 
@@ -111,12 +108,34 @@ function disguisedDots(): string {
   return `(?i).*(${beforeDisguise}|(${escapedSlash})${dots}(/|$)|%25(2e|2f|5c)).*`;
 }
 
-function explainDenial(): ResponseMapper {
-  const text = `sigil: no policy lets ${caller} make this request on port %DOWNSTREAM_LOCAL_PORT%\n`;
-  return {
-    filter: logIf("response.code_details.startsWith('rbac_access_denied')"),
-    body_format_override: { text_format_source: { inline_string: text } },
+/** Returns the answers to a denied request, after which the caller holds nothing in the sidecar. The first that matches wins. */
+function explainDenial(): ResponseMapper[] {
+  const text = `sigil: no policy lets ${caller} make this request on port %DOWNSTREAM_LOCAL_PORT%`;
+  const ifDenied = (condition: string) =>
+    logIf(`response.code_details.startsWith('rbac_access_denied') && ${condition}`);
+  const inBody: ResponseMapper = {
+    body_format_override: { text_format_source: { inline_string: `${text}\n` } },
   };
+  return [
+    {
+      filter: ifDenied("request.protocol != 'HTTP/2'"),
+      ...inBody,
+      headers_to_add: [setHeader('connection', 'close')],
+    },
+    // Envoy sends this body as the header `grpc-message`.
+    {
+      filter: ifDenied(
+        "request.headers['content-type'] in ['application/grpc','application/grpc+proto']",
+      ),
+      ...inBody,
+    },
+    // A body would keep the stream open until the caller gives it a window.
+    {
+      filter: ifDenied('true'),
+      body: { inline_string: '' },
+      headers_to_add: [setHeader('sigil-denied', text)],
+    },
+  ];
 }
 
 /** Makes a client leave a pod whose application refused or closed the connection, as it would over TCP. */

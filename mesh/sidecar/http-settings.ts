@@ -1,12 +1,13 @@
 /** The settings with which a sidecar passes HTTP on as unchanged as Envoy can. docs/mesh-http.md lists what still differs. */
+import { http1FromClients, http2ToServers, managerSettings } from '../../envoy/http-options.ts';
 import { typedConfig, type Extension } from '../../envoy/messages.ts';
 import type {
   Cluster,
   Http1ProtocolOptions,
+  Http2ProtocolOptions,
   HttpConnectionManager,
   HttpProtocolOptions,
   OverloadAction,
-  RetryPolicy,
 } from '../../proto/gen/envoy-config.js';
 import { extension, httpOptions } from './parts.ts';
 
@@ -16,25 +17,16 @@ export function transparentManager(
   protocolOptions: HttpProtocolOptions = {},
 ): Extension {
   return extension('filters.network.http_connection_manager', 'HttpConnectionManager', {
-    stream_idle_timeout: '0s',
-    // Any caller can send headers before a policy sees its request, so their size and time are bounded.
-    max_request_headers_kb: 128,
-    request_headers_timeout: '10s',
+    ...managerSettings,
+    stream_flush_timeout: never,
     delayed_close_timeout: '1s',
     generate_request_id: false,
     server_header_transformation: 'PASS_THROUGH',
     proxy_100_continue: true,
     upgrade_configs: [{ upgrade_type: 'websocket' }],
-    http_protocol_options: {
-      ...http1,
-      accept_http_10: true,
-      default_host_for_http_10: 'localhost',
-      // Apache HttpClient offers this upgrade with each request.
-      ignore_http_11_upgrade: [{ prefix: 'TLS/' }],
-    },
+    http_protocol_options: { ...http1, ...http1FromClients },
     common_http_protocol_options: {
-      // 30 days stand for never, because `closeIdleConnections` can only shorten a timeout that is set.
-      idle_timeout: '2592000s',
+      idle_timeout: never,
       max_headers_count: maxHeaders,
       ...protocolOptions,
     },
@@ -43,9 +35,15 @@ export function transparentManager(
 }
 
 /** Returns the fields of a cluster that speaks the client's version of HTTP. */
-export function transparentUpstream(protocolOptions: HttpProtocolOptions = {}): Cluster {
+export function transparentUpstream(
+  protocolOptions: HttpProtocolOptions = {},
+  http2: Http2ProtocolOptions = {},
+): Cluster {
   return httpOptions({
-    use_downstream_protocol_config: { http_protocol_options: http1, http2_protocol_options: {} },
+    use_downstream_protocol_config: {
+      http_protocol_options: http1,
+      http2_protocol_options: { ...http2ToServers, ...http2 },
+    },
     common_http_protocol_options: {
       max_headers_count: maxHeaders,
       max_response_headers_kb: 1_024,
@@ -54,29 +52,29 @@ export function transparentUpstream(protocolOptions: HttpProtocolOptions = {}): 
   });
 }
 
-/** Repeats only a request that the application cannot have seen, such as one that met its GOAWAY. */
-export const retryUnseen: RetryPolicy = {
-  retry_on: 'connect-failure,refused-stream,reset-before-request',
-};
-
 export const router = extension('filters.http.router', 'Router', { suppress_envoy_headers: true });
 
 const heap = extension('resource_monitors.fixed_heap', 'FixedHeapConfig', {
   max_heap_size_bytes: 128 * 2 ** 20,
 });
 
-/** Closes idle HTTP connections while Envoy's heap is large. A caller that no policy allows could otherwise keep any number open. */
+/** Closes idle HTTP connections, and streams whose complete response is not read, while Envoy's heap is large. A caller that no policy allows could otherwise keep any number open. */
 export const closeIdleConnections: { monitor: Extension; action: OverloadAction } = {
   monitor: heap,
   action: {
     name: 'envoy.overload_actions.reduce_timeouts',
     triggers: [{ name: heap.name, threshold: { value: 1 } }],
     typed_config: typedConfig('envoy.config.overload.v3.ScaleTimersOverloadActionConfig', {
-      timer_scale_factors: [{ timer: 'HTTP_DOWNSTREAM_CONNECTION_IDLE', min_timeout: '10s' }],
+      timer_scale_factors: [
+        { timer: 'HTTP_DOWNSTREAM_CONNECTION_IDLE', min_timeout: '10s' },
+        { timer: 'HTTP_DOWNSTREAM_STREAM_FLUSH', min_timeout: '10s' },
+      ],
     }),
   },
 };
 
+/** 30 days, because `closeIdleConnections` can only shorten a timeout that is set. */
+const never = '2592000s';
 const maxHeaders = 1_000;
 const http1: Http1ProtocolOptions = {
   enable_trailers: true,

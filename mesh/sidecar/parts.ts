@@ -20,6 +20,7 @@ import type {
 } from '../../proto/gen/envoy-config.js';
 import { sidecar } from './sidecar.ts';
 
+export { bufferBytes, unlimited } from '../../envoy/http-options.ts';
 export { extension };
 
 /** Restores the address that the client dialled, before the rules redirected the connection. */
@@ -54,14 +55,6 @@ export function httpOptions(fields: UpstreamsHttpHttpProtocolOptions): Cluster {
 export function speaksHttp2(): Cluster {
   return httpOptions({ explicit_http_config: { http2_protocol_options: {} } });
 }
-
-/** The largest value that Envoy accepts for a limit. Its default of 1,024 connections is too low for a whole pod. */
-export const unlimited = 2 ** 31 - 1;
-/**
- * What Envoy buffers for each direction of a connection before it stops reading. Its default is 1 MiB. It reads up to 128 KiB
- * at once, so with a lower limit it would pause and resume after each read of a bulk transfer.
- */
-export const bufferBytes = 128 * 1024;
 
 /** Returns a source of configuration on the agent's socket. Without `timeout`, Envoy opens no port until the agent responds. */
 export function fromAgent(protocol: 'GRPC' | 'DELTA_GRPC', timeout: Duration = '0s'): ConfigSource {

@@ -2,29 +2,18 @@
  * Builds the static configuration of an injected Envoy. It does not depend on the cluster: the agent serves
  * destinations and grants (`mesh/xds`), and the rules (`mesh/cni`) choose by port how a connection is treated.
  */
+import { internalListeners } from '../../envoy/http-options.ts';
 import { durationOf, type Extension } from '../../envoy/messages.ts';
-import {
-  outsideApiParts,
-  tokenFetchTimeoutMs,
-  tokenName,
-  type OutsideApi,
-} from '../../envoy/outside-api.ts';
+import { outsideApiParts, tokenFetchTimeoutMs } from '../../envoy/outside-api.ts';
+import type { OutsideApi } from '../../envoy/outside-api-options.ts';
 import type {
   Bootstrap,
   Bootstrap_StaticResources,
   Duration,
   Node,
-  SdsSecretConfig,
 } from '../../proto/gen/envoy-config.js';
 import { unrestrictedGrants } from '../policy/grants.ts';
-import {
-  applicationClusters,
-  internalCluster,
-  internalListeners,
-  leavesPod,
-  limits,
-  passthroughCluster,
-} from './clusters.ts';
+import { applicationClusters, internalCluster, leavesPod, passthroughCluster } from './clusters.ts';
 import { grantsListener } from './grants-listener.ts';
 import { closeIdleConnections } from './http-settings.ts';
 import type { InboundOptions } from './inbound-chains.ts';
@@ -54,6 +43,8 @@ export function sidecarBootstrap(options: SidecarOptions): Bootstrap {
       resource_monitors: [noConnectionLimit, closeIdleConnections.monitor],
       actions: [closeIdleConnections.action],
     },
+    // Each second. Otherwise Envoy's allocator keeps what a burst has used.
+    memory_allocator_manager: { bytes_to_release: 16 * 2 ** 20 },
     bootstrap_extensions: [internalListeners],
     dynamic_resources: { lds_config: served, cds_config: served },
     static_resources: staticResources(options, fetchTimeout),
@@ -106,7 +97,7 @@ function staticResources(
     inboundListener({ ...options, fetchTimeout }),
     outboundListener(mode, hasIpv6, fetchTimeout),
     ...status.listeners,
-    ...apis.map(({ listener }) => listener),
+    ...apis.flatMap((api) => api.listeners),
   ];
   const clusters = [
     staticCluster(sidecar.clusters.agent, { pipe: { path: socketPath } }, speaksHttp2()),
@@ -133,12 +124,9 @@ function staticResources(
 }
 
 function apiParts(api: OutsideApi, identity: string) {
-  const name = tokenName(api.name, identity === 'default' ? undefined : identity);
-  const secret: SdsSecretConfig = {
-    name,
-    sds_config: fromAgent('GRPC', durationOf(tokenFetchTimeoutMs)),
-  };
-  return outsideApiParts(api, secret, { ...limits, ...leavesPod });
+  const spiffeId = identity === 'default' ? undefined : identity;
+  const sds = fromAgent('GRPC', durationOf(tokenFetchTimeoutMs));
+  return outsideApiParts(api, { spiffeId, sds }, leavesPod);
 }
 
 /** Without a limit Envoy warns at each start. The application decides how many clients it accepts. */

@@ -12,11 +12,12 @@ import {
 } from '../../envoy/bootstrap-options.ts';
 import { bootstrapYaml, buildBootstrap, inboundParts, type Parts } from '../../envoy/bootstrap.ts';
 import { peerIdForwarding } from '../../envoy/filters.ts';
+import { internalListeners, limits } from '../../envoy/http-options.ts';
 import { durationOf, type Extension } from '../../envoy/messages.ts';
 import { downstreamTls } from '../../envoy/tls-contexts.ts';
 import type { Bootstrap, FilterChain } from '../../proto/gen/envoy-config.js';
 import { federatedCaller, stateForGrants, stateKeys } from './call-state.ts';
-import { internalCluster, internalListeners, limits } from './clusters.ts';
+import { internalCluster } from './clusters.ts';
 import { httpManager } from './http-filters.ts';
 import { afterHandshake } from './inbound-chains.ts';
 import { failures } from './inbound-listener.ts';

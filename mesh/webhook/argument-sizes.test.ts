@@ -87,9 +87,9 @@ test('createOverride refuses a bootstrap that Linux would refuse, with the cause
 
 for (const [mode, ports, maxBytes] of [
   ['strict', '', 18_000],
-  ['strict', '8080', 22_000],
-  ['permissive', '8080', 25_000],
-  ['permissive', '8080-8087', 27_500],
+  ['strict', '8080', 22_600],
+  ['permissive', '8080', 25_800],
+  ['permissive', '8080-8087', 28_000],
 ] as const)
   test(`inject adds at most ${maxBytes} bytes to a ${mode} pod with the HTTP ports "${ports}"`, () => {
     const pod = podOf({ 'sigil/http-ports': ports });

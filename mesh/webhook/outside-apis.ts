@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { matchesIdPattern } from '../../common/spiffe/id-pattern.ts';
 import { checkTokenSource, tokenSourceFields } from '../../common/spiffe/token-source.ts';
-import { apiHostFields, apiNameSchema } from '../../envoy/outside-api.ts';
+import { apiHostFields, apiNameSchema } from '../../envoy/outside-api-options.ts';
 import { sidecar } from '../sidecar/sidecar.ts';
 import { isSidecarPort, tcpPortsOf, type PodObject } from './pod-spec.ts';
 

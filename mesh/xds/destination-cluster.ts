@@ -26,7 +26,7 @@ export function clusterResource(
       ...originalDestinationCluster(name, leavesPod),
       // It has one host, so there is nothing to clean up.
       cleanup_interval: '3600s',
-      ...(name.endsWith(poolSuffix) && poolOptions()),
+      ...(name.endsWith(poolSuffix) && poolOptions(name)),
       ...fields,
     });
   if (peerIds === undefined)

@@ -18,7 +18,12 @@ const apiName = (at: number) => `api-${at}-`.padEnd(40, 'x');
 
 /** Returns the mesh's `apis` for such a pod. Their names have the greatest length. */
 export function apisAtLimit(spiffeId: string, hostOf: (at: number) => string = () => 'localhost') {
-  const apiOf = (at: number) => ({ host: hostOf(at), audience: 'api', spiffe_ids: [spiffeId] });
+  const apiOf = (at: number) => ({
+    host: hostOf(at),
+    audience: 'api',
+    rewrite_links: true,
+    spiffe_ids: [spiffeId],
+  });
   return Object.fromEntries(times(podLimits.apis, (at) => [apiName(at), apiOf(at)] as const));
 }
 

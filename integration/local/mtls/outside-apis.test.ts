@@ -133,6 +133,15 @@ async function sendRaw(name: string, request: string): Promise<string> {
   return String(answer);
 }
 
+async function openWebsocket(name: string) {
+  const socket = connect(lab.proxies[0].ports[name]!, '127.0.0.1');
+  socket.write(
+    'GET / HTTP/1.1\r\nhost: localhost\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n',
+  );
+  assert.match(String(await once(socket, 'data')), /^HTTP\/1.1 101/);
+  return socket.unref();
+}
+
 test("the API gets a JWT-SVID for its audience, in place of the application's header", async () => {
   const { headers, version } = await received('svid');
   const { sub, aud } = claimsOf(headers['authorization']?.replace(/^Bearer /, ''));
@@ -217,12 +226,14 @@ test('a static key rotates without a restart', async () => {
 test('tokens renew with no failed request, last through an outage until they expire, and return after it', async () => {
   const seen = new Set<unknown>();
   await received('brief');
+  const websocket = await openWebsocket('brief');
   while (seen.size < 3) {
     const response = await call('brief');
     const body = await response.text();
     assert.equal(response.status, 200, body);
     seen.add((JSON.parse(body) as Received).headers['authorization']);
   }
+  assert.ok(!websocket.closed, 'a renewal closes nothing');
   lab.brief.isDown = true;
   await lab.agent.process.printed(/answered 503/);
   assert.equal((await call('brief')).status, 200);
@@ -274,8 +285,10 @@ test('a restart of the agent fails no request', async () => {
   await calls;
 });
 
-test('deleting the entry withdraws tokens and static keys', async () => {
+test('deleting the entry withdraws tokens and static keys, and closes their websockets', async () => {
+  const websockets = [await openWebsocket('svid'), await openWebsocket('static')];
   await lab.server.json('entry', 'delete', '-entryID', lab.entryId);
   for (const proxy of lab.proxies)
     for (const name of ['svid', 'jwt-bearer', 'static']) await untilStatus(name, 503, proxy);
+  await eventually('the websockets are closed', () => when(websockets.every((one) => one.closed)));
 });

@@ -7,6 +7,7 @@ bootstrap:
   stats_flush_on_admin: true
   deferred_stat_options: {enable_deferred_creation_stats: true}
   overload_manager: = strict/overload_manager
+  memory_allocator_manager: {bytes_to_release: 16777216}
   bootstrap_extensions: = strict/bootstrap_extensions
   dynamic_resources: = strict/dynamic_resources
   static_resources:

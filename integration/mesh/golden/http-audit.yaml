@@ -13,6 +13,7 @@ bootstrap:
   stats_flush_on_admin: true
   deferred_stat_options: {enable_deferred_creation_stats: true}
   overload_manager: = strict/overload_manager
+  memory_allocator_manager: {bytes_to_release: 16777216}
   bootstrap_extensions: = strict/bootstrap_extensions
   dynamic_resources: = permissive/dynamic_resources
   static_resources:
@@ -40,12 +41,14 @@ bootstrap:
             stream_idle_timeout: 0s
             max_request_headers_kb: 128
             request_headers_timeout: 10s
+            http_protocol_options: = strict/outbound/pooled#2/http_connection_manager/http_protocol_options
+            http2_protocol_options: {initial_stream_window_size: 524288, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
+            stream_flush_timeout: 2592000s
             delayed_close_timeout: 1s
             generate_request_id: false
             server_header_transformation: PASS_THROUGH
             proxy_100_continue: true
             upgrade_configs: [{upgrade_type: websocket}]
-            http_protocol_options: = strict/outbound/pooled#2/http_connection_manager/http_protocol_options
             common_http_protocol_options: {idle_timeout: 2592000s, max_headers_count: 1000}
             stat_prefix: in_http
             route_config:
@@ -56,8 +59,8 @@ bootstrap:
                 routes:
                 - = http-policy/inbound/mesh 8080/http_connection_manager/application/routes.0
                 - match: {prefix: /, filter_state: [{key: sigil.unrestricted, string_match: {exact: "true"}}]}
-                  route: {cluster: unrestricted, timeout: 0s, retry_policy: {retry_on: "connect-failure,refused-stream,reset-before-request"}}
-                - {match: {prefix: /}, route: {cluster: grants, timeout: 0s, retry_policy: {retry_on: "connect-failure,refused-stream,reset-before-request"}}}
+                  route: {cluster: unrestricted, timeout: 0s, retry_policy: {retry_on: "connect-failure,refused-stream,reset-before-request", num_retries: 10}}
+                - = http-policy/inbound/mesh 8080/http_connection_manager/application/routes.1
             http_filters:
             - = http-policy/inbound/mesh 8080/http_connection_manager/lua
             - name: http_policy

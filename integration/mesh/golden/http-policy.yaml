@@ -16,6 +16,7 @@ bootstrap:
   stats_flush_on_admin: true
   deferred_stat_options: {enable_deferred_creation_stats: true}
   overload_manager: = strict/overload_manager
+  memory_allocator_manager: {bytes_to_release: 16777216}
   bootstrap_extensions: = strict/bootstrap_extensions
   dynamic_resources: = strict/dynamic_resources
   static_resources:
@@ -43,12 +44,14 @@ bootstrap:
             stream_idle_timeout: 0s
             max_request_headers_kb: 128
             request_headers_timeout: 10s
+            http_protocol_options: = strict/outbound/pooled#2/http_connection_manager/http_protocol_options
+            http2_protocol_options: {initial_stream_window_size: 524288, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
+            stream_flush_timeout: 2592000s
             delayed_close_timeout: 1s
             generate_request_id: false
             server_header_transformation: PASS_THROUGH
             proxy_100_continue: true
             upgrade_configs: [{upgrade_type: websocket}]
-            http_protocol_options: = strict/outbound/pooled#2/http_connection_manager/http_protocol_options
             common_http_protocol_options: {idle_timeout: 2592000s, max_headers_count: 1000}
             stat_prefix: in_http
             route_config:
@@ -59,7 +62,8 @@ bootstrap:
                 routes:
                 - match: {safe_regex: {regex: "(?i).*((/|%2f|%5c)(\\.|%2e){1,2}(;|%3b|%2f|%5c)|(%2f|%5c)(\\.|%2e){1,2}(/|$)|%25(2e|2f|5c)).*"}}
                   direct_response: {status: 400}
-                - {match: {prefix: /}, route: {cluster: grants, timeout: 0s, retry_policy: {retry_on: "connect-failure,refused-stream,reset-before-request"}}}
+                - match: {prefix: /}
+                  route: {cluster: grants, timeout: 0s, retry_policy: {retry_on: "connect-failure,refused-stream,reset-before-request", num_retries: 10}}
             http_filters:
             - name: envoy.filters.http.lua
               typed_config:
@@ -85,11 +89,29 @@ bootstrap:
                     name: envoy.access_loggers.filters.cel
                     typed_config:
                       "@type": type.googleapis.com/envoy.extensions.access_loggers.filters.cel.v3.ExpressionFilter
-                      expression: response.code_details.startsWith('rbac_access_denied')
+                      expression: response.code_details.startsWith('rbac_access_denied') && request.protocol != 'HTTP/2'
                 body_format_override:
                   text_format_source:
                     inline_string: |
                       sigil: no policy lets %FILTER_STATE(sigil.caller:PLAIN)% make this request on port %DOWNSTREAM_LOCAL_PORT%
+                headers_to_add: [{header: {key: connection, value: close}, append_action: OVERWRITE_IF_EXISTS_OR_ADD}]
+              - filter:
+                  extension_filter:
+                    name: envoy.access_loggers.filters.cel
+                    typed_config:
+                      "@type": type.googleapis.com/envoy.extensions.access_loggers.filters.cel.v3.ExpressionFilter
+                      expression: response.code_details.startsWith('rbac_access_denied') && request.headers['content-type'] in ['application/grpc','application/grpc+proto']
+                body_format_override: = http-policy/inbound/mesh 8080/http_connection_manager/body_format_override
+              - filter:
+                  extension_filter:
+                    name: envoy.access_loggers.filters.cel
+                    typed_config:
+                      "@type": type.googleapis.com/envoy.extensions.access_loggers.filters.cel.v3.ExpressionFilter
+                      expression: response.code_details.startsWith('rbac_access_denied') && true
+                body: {inline_string: ""}
+                headers_to_add:
+                - header: {key: sigil-denied, value: "sigil: no policy lets %FILTER_STATE(sigil.caller:PLAIN)% make this request on port %DOWNSTREAM_LOCAL_PORT%"}
+                  append_action: OVERWRITE_IF_EXISTS_OR_ADD
               - filter: {response_flag_filter: {flags: [UF, UC]}}
                 headers_to_add: [{header: {key: connection, value: close}, append_action: OVERWRITE_IF_EXISTS_OR_ADD}]
             normalize_path: true

@@ -8,6 +8,7 @@ bootstrap:
   stats_flush_on_admin: true
   deferred_stat_options: {enable_deferred_creation_stats: true}
   overload_manager: = strict/overload_manager
+  memory_allocator_manager: {bytes_to_release: 16777216}
   bootstrap_extensions: = strict/bootstrap_extensions
   dynamic_resources: {lds_config: {initial_fetch_timeout: 15s, api_config_source: = strict/api_config_source}, cds_config: = permissive/lds_config}
   static_resources:

@@ -26,7 +26,8 @@ bootstrap:
       triggers: [{name: envoy.resource_monitors.fixed_heap, threshold: {value: 1}}]
       typed_config:
         "@type": type.googleapis.com/envoy.config.overload.v3.ScaleTimersOverloadActionConfig
-        timer_scale_factors: [{timer: HTTP_DOWNSTREAM_CONNECTION_IDLE, min_timeout: 10s}]
+        timer_scale_factors: [{timer: HTTP_DOWNSTREAM_CONNECTION_IDLE, min_timeout: 10s}, {timer: HTTP_DOWNSTREAM_STREAM_FLUSH, min_timeout: 10s}]
+  memory_allocator_manager: {bytes_to_release: 16777216}
   bootstrap_extensions:
   - name: envoy.bootstrap.internal_listener
     typed_config: {"@type": type.googleapis.com/envoy.extensions.bootstrap.internal_listener.v3.InternalListener, buffer_size_kb: 64}
@@ -231,11 +232,6 @@ bootstrap:
             stream_idle_timeout: 0s
             max_request_headers_kb: 128
             request_headers_timeout: 10s
-            delayed_close_timeout: 1s
-            generate_request_id: false
-            server_header_transformation: PASS_THROUGH
-            proxy_100_continue: true
-            upgrade_configs: [{upgrade_type: websocket}]
             http_protocol_options:
               enable_trailers: true
               allow_custom_methods: true
@@ -246,6 +242,13 @@ bootstrap:
               accept_http_10: true
               default_host_for_http_10: localhost
               ignore_http_11_upgrade: [{prefix: TLS/}]
+            http2_protocol_options: {initial_stream_window_size: 524288, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
+            stream_flush_timeout: 2592000s
+            delayed_close_timeout: 1s
+            generate_request_id: false
+            server_header_transformation: PASS_THROUGH
+            proxy_100_continue: true
+            upgrade_configs: [{upgrade_type: websocket}]
             common_http_protocol_options: {idle_timeout: 2592000s, max_headers_count: 1000, max_connection_duration: 60s}
             stat_prefix: out_http
             forward_client_cert_details: ALWAYS_FORWARD_ONLY
@@ -261,7 +264,7 @@ bootstrap:
                 domains: ["*"]
                 routes:
                 - match: {prefix: /}
-                  route: {cluster_header: sigilcluster, timeout: 0s, retry_policy: {retry_on: "connect-failure,refused-stream,reset-before-request", num_retries: 2}}
+                  route: {cluster_header: sigilcluster, timeout: 0s, retry_policy: {retry_on: "connect-failure,refused-stream,reset-before-request", num_retries: 10}}
             http_filters:
             - name: envoy.filters.http.router
               typed_config: {"@type": type.googleapis.com/envoy.extensions.filters.http.router.v3.Router, suppress_envoy_headers: true}
@@ -381,7 +384,7 @@ bootstrap:
           "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
           use_downstream_protocol_config:
             http_protocol_options: {enable_trailers: true, allow_custom_methods: true, header_key_format: = strict/outbound/pooled#2/http_connection_manager/header_key_format}
-            http2_protocol_options: {}
+            http2_protocol_options: {initial_stream_window_size: 524288, initial_connection_window_size: 2147483647, max_concurrent_streams: 100}
           common_http_protocol_options: {max_headers_count: 1000, max_response_headers_kb: 1024}
       connection_pool_per_downstream_connection: true
       transport_socket:
@@ -558,23 +561,27 @@ served:
       upstream_connection_options: {tcp_keepalive: {keepalive_probes: 30, keepalive_time: 15, keepalive_interval: 5}}
   - name: 10.96.0.2:80/pool
     version: nu9bxaTB921J7Qny
-    sha256: 12468e7b79357af7
+    sha256: 2be573fcd421d065
     resource:
       name: 10.96.0.2:80/pool
-      type: ORIGINAL_DST
+      type: STATIC
       connect_timeout: 30s
       per_connection_buffer_limit_bytes: 131072
-      lb_policy: CLUSTER_PROVIDED
       circuit_breakers: {thresholds: [{max_connections: 2147483647, max_pending_requests: 2147483647, max_requests: 2147483647, max_retries: 2147483647}]}
       cleanup_interval: 3600s
       upstream_bind_config: = strict/10.96.0.1:80/10.96.0.1:80/upstream_bind_config
       transport_socket: = strict/10.96.0.1:80/10.96.0.1:80/tls
       alt_stat_name: mesh
       upstream_connection_options: {tcp_keepalive: {keepalive_probes: 30, keepalive_time: 15, keepalive_interval: 5}}
+      load_assignment:
+        cluster_name: 10.96.0.2:80/pool
+        endpoints: [{lb_endpoints: [{endpoint: {address: {socket_address: {address: 10.96.0.2, port_value: 80}}}}]}]
       typed_extension_protocol_options:
         envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
           "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
-          use_downstream_protocol_config: = strict/grants/use_downstream_protocol_config
+          use_downstream_protocol_config:
+            http_protocol_options: = strict/grants/http_protocol_options
+            http2_protocol_options: {initial_stream_window_size: 524288, initial_connection_window_size: 2147483647, max_concurrent_streams: 20}
           common_http_protocol_options: {max_headers_count: 1000, max_response_headers_kb: 1024, max_requests_per_connection: 100, max_connection_duration: 30s, idle_timeout: 1s}
   - name: 10.244.0.3:80/0
     version: nu9bxaTB921J7Qny
