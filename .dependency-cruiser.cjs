@@ -131,6 +131,12 @@ module.exports = {
       to: { path: '^server/mesh/cluster-mesh\\.ts$' },
     },
     {
+      name: 'only-pod-access-matches-rules',
+      severity: 'error',
+      from: { pathNot: [test, '^mesh/policy/(access|grants)\\.ts$'] },
+      to: { path: '^mesh/policy/rule-match\\.ts$' },
+    },
+    {
       name: 'envoy-is-a-leaf',
       severity: 'error',
       from: { path: '^envoy/' },

@@ -94,9 +94,7 @@ export const relapses: Readonly<Record<string, readonly Edit[]>> = {
   ],
   listMissesDeletions: [['common/kube/list-watch.ts', 'gone.difference(newer)', '[]']],
   emptyTableIsServed: [['mesh/destinations/table.ts', "toString(36) : ''", "toString(36) : '0'"]],
-  strictPodIsCalledInPlaintext: [
-    ['server/mesh/model/routes.ts', 'refusesPlain(objects, one) || ', ''],
-  ],
+  strictPodIsCalledInPlaintext: [['server/mesh/model/routes.ts', "outcome === 'refused' || ", '']],
   newOwnerInheritsPeers: [['server/mesh/model/table-builder.ts', '!hasNewOwner &&', '']],
   tokenIsKeptForAnyAudience: [[tokens, '...[...new Set(audience)].sort()', 'audience[0]']],
   audiencesShareOneRequest: [[tokens, 'keyOf(entry.spiffeId, audience)]', 'entry.spiffeId]']],

@@ -7,7 +7,7 @@ interface Reported {
 /** Ends a path that was cut. */
 export const cutMark = '/…';
 /** Stands for all further requests of a caller. No rule with `http` is known to allow it. */
-const otherRequests = `* ${cutMark}`;
+export const otherRequests = `* ${cutMark}`;
 const maxOfEachLength = 16;
 
 /** Returns the method and the start of the path if a sidecar reported a request, and not a connection. */

@@ -1,18 +1,12 @@
-/**
- * Decides who may call a pod. Policies only allow, so their order never matters. The server resolves
- * each MeshPolicy to the form below; agents and reports then evaluate it with the same functions.
- */
+/** The form to which the server resolves each MeshPolicy. `access.ts` decides calls by it. */
 import type { Labels } from '../../common/kube/kube-object.ts';
 import { matchesRequirements, type LabelRequirement } from '../../common/kube/label-selector.ts';
-import { networkContains } from './networks.ts';
 
 /** The caller of a connection without mTLS. No SPIFFE ID can equal it. */
 export const plaintextCaller = 'plaintext';
 
 /** Starts the caller that stands for the plaintext clients of one network. A CIDR follows. */
 export const networkCallerPrefix = `${plaintextCaller}@`;
-/** Stands for a client's address that is not known, where it should count as one in any network. */
-export const anyAddress = '*';
 
 /** In a rule's `path`, stands for one segment. */
 export const anySegment = '{*}';
@@ -61,10 +55,9 @@ export interface RequestRule {
 export interface Access {
   readonly caller: string;
   readonly port: number;
-  /** Of a plaintext client. Without it, the client is in no network. */
+  /** Of a plaintext client: its address, or a network that it is in. Undefined if that is not known. */
   readonly address?: string | undefined;
-  readonly isHttpPort?: boolean | undefined;
-  /** `METHOD PATH`. */
+  /** `METHOD PATH`. A path that was shortened ends with `cutMark`. */
   readonly request?: string | undefined;
 }
 
@@ -73,25 +66,6 @@ export function selectPolicies<T extends Pick<ResolvedPolicy, 'selector'>>(
   labels: Labels,
 ): T[] {
   return policies.filter(({ selector }) => matchesRequirements(selector, labels));
-}
-
-/** Returns true if the rule allows the access. An HTTP rule allows a connection to an HTTP port, where each request is then checked. */
-export function ruleAllows(rule: ResolvedRule, access: Access): boolean {
-  const { http = [] } = rule;
-  if (!allowsPort(rule, access.port) || !allowsCaller(rule, access)) return false;
-  if (http.length === 0) return true;
-  if (access.request === undefined) return access.isHttpPort === true;
-  const [method = '', path = ''] = access.request.split(' ');
-  return http.some(
-    (one) => (one.methods.length === 0 || one.methods.includes(method)) && allowsPath(one, path),
-  );
-}
-
-export function allowsPort(
-  { ports, port_ranges: ranges = [] }: ResolvedRule,
-  port: number,
-): boolean {
-  return ports.length === 0 || ports.includes(port) || isInAny(ranges, port);
 }
 
 /** Returns a rule's ranges, and its other ports as ranges of one; none if it allows all ports. */
@@ -107,31 +81,9 @@ export function findNetwork(caller: string): string | undefined {
     : undefined;
 }
 
-function isInAny(ranges: readonly PortSpan[], port: number): boolean {
+export function isInAny(ranges: readonly PortSpan[], port: number): boolean {
   return ranges.some(({ first, last }) => port >= first && port <= last);
 }
-
-function allowsCaller({ callers }: ResolvedRule, { caller, address }: Access): boolean {
-  if (callers.includes(caller)) return true;
-  if (caller !== plaintextCaller || address === undefined) return false;
-  return callers
-    .flatMap((one) => findNetwork(one) ?? [])
-    .some((cidr) => address === anyAddress || networkContains(cidr, address));
-}
-
-function allowsPath({ path_prefix: prefix, path: whole = '' }: RequestRule, path: string): boolean {
-  if (prefix === '') return true;
-  if (escapedSlashes.some((escape) => path.toLowerCase().includes(escape))) return false;
-  if (whole === '') return `${path}/`.startsWith(`${prefix}/`);
-  const [wanted, given] = [whole.split('/'), path.split('/')];
-  return (
-    wanted.length === given.length &&
-    given.every((one, at) => (wanted[at] === anySegment ? segment.test(one) : wanted[at] === one))
-  );
-}
-
-/** What `anySegment` matches: the characters of RFC 3986. Servlet containers read a segment that starts with `;` as none. */
-const segment = /^(?!;)[-\w.~%!$&'()*+,;:@=]+$/;
 
 export function hasRequestRules({ rules }: Pick<ResolvedPolicy, 'rules'>): boolean {
   return rules.some(({ http = [] }) => http.length > 0);

@@ -27,6 +27,8 @@ export interface Chains {
   readonly isInline: boolean;
 }
 
+export type AllowsRequest = (call: string, request: string, address: string) => boolean;
+
 interface Blocks {
   readonly ids: ReadonlySet<string>;
   /** True if a blocked caller may have a connection that was not logged. Then every shared chain closes. */
@@ -53,7 +55,7 @@ export function parseChainsVersion(version: string | undefined): Chains | undefi
 export class GrantChains {
   /** Open connections, as `CHAIN\nCALL`. */
   readonly #calls = new LastSeen();
-  /** Websockets and other long requests, as `CALL\nMETHOD PATH`. */
+  /** Websockets and other long requests, as `CALL\nADDRESS\nMETHOD PATH`. */
   readonly #requests = new LastSeen();
   #retiredSinceMs = new Map<string, number>();
 
@@ -63,15 +65,15 @@ export class GrantChains {
   }
 
   /** Records an open request. */
-  addRequest(call: string, request: string, nowMs: number): void {
-    this.#requests.record(`${call}\n${request}`, nowMs);
+  addRequest(call: string, request: string, nowMs: number, address = ''): void {
+    this.#requests.record(`${call}\n${address}\n${request}`, nowMs);
   }
 
   /** Returns the names of the chains that should replace those that the sidecar holds. */
   plan(
     held: readonly string[],
     grants: readonly string[],
-    allows: (call: string, request: string) => boolean,
+    allows: AllowsRequest,
     nowMs: number,
     blocks: Blocks = { ids: new Set(), mayBeUnseen: false },
   ): Pick<Chains, 'active' | 'retired'> {
@@ -121,11 +123,11 @@ export class GrantChains {
   }
 
   /** Forgets the open requests that are denied, and returns their calls. */
-  #takeDenied(allows: (call: string, request: string) => boolean, nowMs: number): Set<string> {
+  #takeDenied(allows: AllowsRequest, nowMs: number): Set<string> {
     const calls = new Set<string>();
     for (const [key, seenMs] of this.#requests.times) {
-      const [call = '', request = ''] = key.split('\n');
-      if (nowMs - seenMs >= openForMs || allows(call, request)) continue;
+      const [call = '', address = '', request = ''] = key.split('\n');
+      if (nowMs - seenMs >= openForMs || allows(call, request, address)) continue;
       calls.add(call);
       this.#requests.delete(key);
     }

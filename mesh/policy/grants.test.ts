@@ -5,7 +5,7 @@ import { seededRandom } from '../../testkit/random.ts';
 import { grantsListener } from '../sidecar/grants-listener.ts';
 import { rangePattern } from '../sidecar/grants-matcher.ts';
 import { listenerResource, versionOf } from '../xds/resources.ts';
-import { ruleAllows, type ResolvedPolicy } from './decision.ts';
+import { type ResolvedPolicy } from './decision.ts';
 import { GrantChains } from './grant-chains.ts';
 import {
   commonGrants,
@@ -15,6 +15,7 @@ import {
   refusedCaller,
   unrestrictedGrants,
 } from './grants.ts';
+import { ruleAllows } from './rule-match.ts';
 
 const [web, other] = [idOf('web'), idOf('other')];
 

@@ -4,7 +4,6 @@
  * as in `CALLER FIRST-LAST;`, or its caller is a network, `plaintext@CIDR`.
  */
 import {
-  allowsPort,
   findNetwork,
   plaintextCaller,
   spansOf,
@@ -13,6 +12,7 @@ import {
   type ResolvedRule,
 } from './decision.ts';
 import { isCidr, networkContains } from './networks.ts';
+import { allowsPort } from './rule-match.ts';
 
 /** The caller of a plaintext connection to a strict port. No grant matches it. */
 export const refusedCaller = 'refused';

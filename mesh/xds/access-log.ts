@@ -6,6 +6,7 @@ import {
   type outcomes,
 } from '../connections/connection-total.ts';
 import { isPrivate } from '../connections/private-address.ts';
+import { otherRequests } from '../connections/requests.ts';
 import { parseCall, refusedCaller } from '../policy/grants.ts';
 import { sidecar } from '../sidecar/sidecar.ts';
 import { envoy } from '../../proto/gen/envoy-mesh.js';
@@ -36,8 +37,7 @@ export function readAccessLog(
   const port = called?.port_value ?? 0;
   if (outcome === undefined || port > 65_535) return undefined;
   const isOutbound = outcome === 'sent_plain' || outcome === 'unreachable';
-  const peer = isOutbound ? called : entry.downstream_remote_address?.socket_address;
-  const address = addressOrEmpty(peer?.address ?? '');
+  const address = isOutbound ? addressOrEmpty(called?.address ?? '') : clientAddressOf(entry);
   const isVerified = peerId !== '' && outcome !== 'handshake_failed';
   const isMachine = isVerified || outcome === 'unreachable' || isPrivate(address);
   return {
@@ -53,6 +53,15 @@ export function readAccessLog(
     hides_client_address:
       logName === sidecar.logs.inbound && entry.upstream_cluster === sidecar.clusters.application,
   };
+}
+
+/**
+ * Returns the address by which the sidecar judged its client. For a request, only the direct address is safe from
+ * `X-Forwarded-For`. A connection to the internal grants listener has none, and its remote address is the client's.
+ */
+export function clientAddressOf(entry: Entry): string {
+  const { downstream_direct_remote_address: direct, downstream_remote_address: remote } = entry;
+  return addressOrEmpty((direct?.socket_address ?? remote?.socket_address)?.address ?? '');
 }
 
 function outcomeOf(
@@ -89,7 +98,7 @@ function detailOf(outcome: Outcome, entry: Entry): string {
 /** Keeps the method and up to two whole segments, because the rest may hold a secret. `/…` marks the cut, and equals no `pathPrefix`. */
 function shortenRequest(request: string): string {
   const [start] = /^[A-Z-]{1,32} (\/[-\w.~:]{0,64}(?=\/|$)){0,2}/.exec(request) ?? [];
-  if (start === undefined) return '';
+  if (start === undefined) return otherRequests;
   return copyOf(start === request ? start : `${start}/…`);
 }
 

@@ -18,7 +18,8 @@ import {
   type Table,
   type TableAge,
 } from '../destinations/table.ts';
-import { anyAddress, ruleAllows, selectPolicies, type ResolvedPolicy } from '../policy/decision.ts';
+import { PodAccess } from '../policy/access.ts';
+import { selectPolicies, type ResolvedPolicy } from '../policy/decision.ts';
 import { digestOfBlocks, digestOfPolicies } from '../policy/digest.ts';
 import {
   chainsVersion,
@@ -26,6 +27,7 @@ import {
   openForMs,
   parseChainsVersion,
   type Chains,
+  type AllowsRequest,
 } from '../policy/grant-chains.ts';
 import { commonGrants, grantsOf, parseCall, prefixOf } from '../policy/grants.ts';
 import { applicationProxy, grantsListener } from '../sidecar/grants-listener.ts';
@@ -69,7 +71,8 @@ export class InboundSession {
   readonly #startedMs: number;
   #target: PolicyTarget | undefined;
   #blocked: ReadonlySet<string> = new Set();
-  #policies: readonly ResolvedPolicy[] = [];
+  #allows: AllowsRequest = () => true;
+  #passesAudit: AllowsRequest = () => true;
   #active: ReadonlySet<string> = new Set();
   #retired: ReadonlySet<string> = new Set();
   #hasGrants = false;
@@ -114,10 +117,11 @@ export class InboundSession {
     if (isNew && (isRetired || this.#blocked.has(parseCall(call).caller))) this.#wake();
   }
 
-  /** Records a websocket or another long request that the sidecar logged as open. */
-  addOpenRequest(call: string, request: string): void {
-    this.#chains.addRequest(call, request, this.#deps.clock.monotonic());
-    if (!this.#allows(call, request)) this.#wake();
+  /** Records a websocket or another long request that the sidecar logged as open. Returns true if mode Audit would deny it. */
+  addOpenRequest(call: string, request: string, address: string): boolean {
+    this.#chains.addRequest(call, request, this.#deps.clock.monotonic(), address);
+    if (!this.#allows(call, request, address)) this.#wake();
+    return !this.#passesAudit(call, request, address);
   }
 
   /** Returns true if the sidecar has its grants, and this one no longer has a chain among them. */
@@ -129,9 +133,10 @@ export class InboundSession {
   grants(target: PolicyTarget): DeltaSource {
     this.#target = target;
     return this.#tracked('grants', typeUrls.listener, (held, delivery) => {
-      const policies = this.#select(target)?.enforced;
+      const { enforced: policies, audited = [] } = this.#select(target) ?? {};
       if (policies === undefined) return undefined;
-      this.#policies = policies;
+      this.#allows = requestJudge(target, policies);
+      this.#passesAudit = requestJudge(target, policies.length === 0 ? audited : []);
       const heldChains = parseChainsVersion(held.get(sidecar.grants));
       const blocks = this.#planBlocks(heldChains);
       const isUnblocked = (grant: string) => !blocks.ids.has(parseCall(grant).caller);
@@ -147,7 +152,7 @@ export class InboundSession {
       const { active, retired } = this.#chains.plan(
         heldChains ? [...heldChains.active, ...heldChains.retired] : [],
         grants,
-        (call, request) => this.#allows(call, request),
+        this.#allows,
         this.#deps.clock.monotonic(),
         blocks,
       );
@@ -283,13 +288,13 @@ export class InboundSession {
     if (enforced.length === 0 && wasSelected && !this.#isTableCurrent) return undefined;
     return { enforced, audited: selectPolicies(audited, labels()) };
   }
+}
 
-  #allows(call: string, request: string): boolean {
-    // The request has passed the chain of a grant, so its address was allowed.
-    const access = { ...parseCall(call), address: anyAddress, request };
-    return (
-      this.#policies.length === 0 ||
-      this.#policies.some(({ rules }) => rules.some((rule) => ruleAllows(rule, access)))
-    );
-  }
+function requestJudge(
+  { labels, httpPorts }: PolicyTarget,
+  policies: readonly ResolvedPolicy[],
+): AllowsRequest {
+  const access = new PodAccess({ labels: labels(), sidecar: { httpPorts } }, policies);
+  return (call, request, address) =>
+    access.decide({ ...parseCall(call), request, address }).outcome !== 'denied';
 }

@@ -16,7 +16,7 @@ import {
 } from '../../common/rpc/services/envoy-mesh.ts';
 import type { ConnectionTotal } from '../connections/connection-total.ts';
 import { sidecar } from '../sidecar/sidecar.ts';
-import { readAccessLog } from './access-log.ts';
+import { readAccessLog, clientAddressOf } from './access-log.ts';
 import { printableRejection } from './delivery.ts';
 import {
   serveDelta,
@@ -87,8 +87,22 @@ export function createSidecarServices(
           if (!/^\S{1,2048} \d{1,5};$/.test(call)) continue;
           const inbound = sessions.find(pod)?.inbound;
           if (name === sidecar.logs.inbound) inbound?.addOpenCall(grant, call);
-          if (name === sidecar.logs.openRequest)
-            inbound?.addOpenRequest(call, request.slice(0, maxRequestLength));
+          if (name !== sidecar.logs.openRequest) continue;
+          // The sidecar reports and counts an audited request when it ends, which a websocket may never do.
+          const audited =
+            inbound?.addOpenRequest(
+              call,
+              request.slice(0, maxRequestLength),
+              clientAddressOf(entry),
+            ) &&
+            readAccessLog(
+              sidecar.logs.auditedRequest,
+              entry,
+              pod,
+              deps.clock.now(),
+              isInPodNetwork,
+            );
+          if (audited) deps.connections.add({ ...audited, count: 0 });
         }
       }
     }),

@@ -77,6 +77,7 @@ export namespace envoy {
     class AccessLogCommon {
       constructor(properties?: Init<AccessLogCommon>);
       downstream_remote_address: envoy.extract.Address | null;
+      downstream_direct_remote_address: envoy.extract.Address | null;
       downstream_local_address: envoy.extract.Address | null;
       tls_properties: envoy.extract.TLSProperties | null;
       upstream_cluster: string;

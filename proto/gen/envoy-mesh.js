@@ -982,6 +982,7 @@ export const envoy = $root.envoy = (() => {
             };
 
             AccessLogCommon.prototype.downstream_remote_address = null;
+            AccessLogCommon.prototype.downstream_direct_remote_address = null;
             AccessLogCommon.prototype.downstream_local_address = null;
             AccessLogCommon.prototype.tls_properties = null;
             AccessLogCommon.prototype.upstream_cluster = "";
@@ -1010,6 +1011,8 @@ export const envoy = $root.envoy = (() => {
                     $root.envoy.extract.ResponseFlags.encode(message.response_flags, writer.uint32(130).fork(), _depth + 1).ldelim();
                 if (message.upstream_transport_failure_reason != null && $Object.hasOwnProperty.call(message, "upstream_transport_failure_reason") && message.upstream_transport_failure_reason !== "")
                     writer.uint32(146).string(message.upstream_transport_failure_reason);
+                if (message.downstream_direct_remote_address != null && $Object.hasOwnProperty.call(message, "downstream_direct_remote_address"))
+                    $root.envoy.extract.Address.encode(message.downstream_direct_remote_address, writer.uint32(162).fork(), _depth + 1).ldelim();
                 if (message.custom_tags != null && $Object.hasOwnProperty.call(message, "custom_tags"))
                     for (let keys = $Object.keys(message.custom_tags), i = 0; i < keys.length; ++i)
                         writer.uint32(178).fork().uint32(10).string(keys[i]).uint32(18).string(message.custom_tags[keys[i]]).ldelim();
@@ -1054,6 +1057,12 @@ export const envoy = $root.envoy = (() => {
                             if (wireType !== 2)
                                 break;
                             message.downstream_remote_address = $root.envoy.extract.Address.decode(reader, reader.size(), $undefined, _depth + 1, message.downstream_remote_address);
+                            continue;
+                        }
+                    case 20: {
+                            if (wireType !== 2)
+                                break;
+                            message.downstream_direct_remote_address = $root.envoy.extract.Address.decode(reader, reader.size(), $undefined, _depth + 1, message.downstream_direct_remote_address);
                             continue;
                         }
                     case 3: {

@@ -347,6 +347,10 @@ export namespace sigil {
          * The request's namespace does not exist.
          */
         is_unknown_namespace: boolean;
+        /**
+         * In the first message: the blocked SPIFFE IDs. With a namespace, only its own and those of its observed peers.
+         */
+        blocked_ids: string[];
         static encode(message: Init<MeshPods>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): MeshPods;
       }
@@ -441,7 +445,8 @@ export namespace sigil {
       class PolicyVerdict {
         constructor(properties?: Init<PolicyVerdict>);
         /**
-         * allowed, denied, or would_deny (in mode Audit, or where the sidecar cannot enforce).
+         * allowed, denied, would_deny (in mode Audit, or where the sidecar cannot enforce), or unknown (the
+         * answer depends on an address or a path that was not kept).
          */
         outcome: string;
         /**
@@ -610,6 +615,10 @@ export namespace sigil {
          */
         waiting: string[];
         policies: sigil.server.v1.PolicyState[];
+        /**
+         * The request's namespace does not exist.
+         */
+        is_unknown_namespace: boolean;
         static encode(message: Init<PolicyStatusResponse>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): PolicyStatusResponse;
       }
@@ -635,6 +644,17 @@ export namespace sigil {
         warnings: string[];
         static encode(message: Init<PolicyState>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): PolicyState;
+      }
+      class ListBlocksRequest {
+        constructor(properties?: Init<ListBlocksRequest>);
+        static encode(message: Init<ListBlocksRequest>, writer?: Writer): Writer;
+        static decode(bytes: Uint8Array, length?: number): ListBlocksRequest;
+      }
+      class ListBlocksResponse {
+        constructor(properties?: Init<ListBlocksResponse>);
+        spiffe_ids: string[];
+        static encode(message: Init<ListBlocksResponse>, writer?: Writer): Writer;
+        static decode(bytes: Uint8Array, length?: number): ListBlocksResponse;
       }
       class BlockRequest {
         constructor(properties?: Init<BlockRequest>);

@@ -2422,6 +2422,7 @@ export const sigil = $root.sigil = (() => {
 
                 const MeshPods = function (properties) {
                     this.pods = [];
+                    this.blocked_ids = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -2430,6 +2431,7 @@ export const sigil = $root.sigil = (() => {
 
                 MeshPods.prototype.pods = $util.emptyArray;
                 MeshPods.prototype.is_unknown_namespace = false;
+                MeshPods.prototype.blocked_ids = $util.emptyArray;
 
                 MeshPods.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -2443,6 +2445,9 @@ export const sigil = $root.sigil = (() => {
                             $root.sigil.server.v1.MeshPod.encode(message.pods[i], writer.uint32(10).fork(), _depth + 1).ldelim();
                     if (message.is_unknown_namespace != null && $Object.hasOwnProperty.call(message, "is_unknown_namespace") && message.is_unknown_namespace !== false)
                         writer.uint32(16).bool(message.is_unknown_namespace);
+                    if (message.blocked_ids != null && message.blocked_ids.length)
+                        for (let i = 0; i < message.blocked_ids.length; ++i)
+                            writer.uint32(26).string(message.blocked_ids[i]);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -2491,6 +2496,14 @@ export const sigil = $root.sigil = (() => {
                                     message.is_unknown_namespace = value;
                                 else
                                     delete message.is_unknown_namespace;
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.blocked_ids && message.blocked_ids.length))
+                                    message.blocked_ids = [];
+                                message.blocked_ids.push(reader.stringVerify());
                                 continue;
                             }
                         }
@@ -4254,6 +4267,7 @@ export const sigil = $root.sigil = (() => {
                 PolicyStatusResponse.prototype.error = "";
                 PolicyStatusResponse.prototype.waiting = $util.emptyArray;
                 PolicyStatusResponse.prototype.policies = $util.emptyArray;
+                PolicyStatusResponse.prototype.is_unknown_namespace = false;
 
                 PolicyStatusResponse.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -4272,6 +4286,8 @@ export const sigil = $root.sigil = (() => {
                     if (message.policies != null && message.policies.length)
                         for (let i = 0; i < message.policies.length; ++i)
                             $root.sigil.server.v1.PolicyState.encode(message.policies[i], writer.uint32(34).fork(), _depth + 1).ldelim();
+                    if (message.is_unknown_namespace != null && $Object.hasOwnProperty.call(message, "is_unknown_namespace") && message.is_unknown_namespace !== false)
+                        writer.uint32(40).bool(message.is_unknown_namespace);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -4337,6 +4353,15 @@ export const sigil = $root.sigil = (() => {
                                 if (!(message.policies && message.policies.length))
                                     message.policies = [];
                                 message.policies.push($root.sigil.server.v1.PolicyState.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.is_unknown_namespace = value;
+                                else
+                                    delete message.is_unknown_namespace;
                                 continue;
                             }
                         }
@@ -4537,6 +4562,155 @@ export const sigil = $root.sigil = (() => {
                 };
 
                 return PolicyState;
+            })();
+
+            v1.ListBlocksRequest = (function() {
+
+                const ListBlocksRequest = function (properties) {
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                ListBlocksRequest.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                ListBlocksRequest.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.sigil.server.v1.ListBlocksRequest();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        reader.skipType(tag & 7, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                return ListBlocksRequest;
+            })();
+
+            v1.ListBlocksResponse = (function() {
+
+                const ListBlocksResponse = function (properties) {
+                    this.spiffe_ids = [];
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                ListBlocksResponse.prototype.spiffe_ids = $util.emptyArray;
+
+                ListBlocksResponse.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.spiffe_ids != null && message.spiffe_ids.length)
+                        for (let i = 0; i < message.spiffe_ids.length; ++i)
+                            writer.uint32(10).string(message.spiffe_ids[i]);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                ListBlocksResponse.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.sigil.server.v1.ListBlocksResponse();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.spiffe_ids && message.spiffe_ids.length))
+                                    message.spiffe_ids = [];
+                                message.spiffe_ids.push(reader.stringVerify());
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                return ListBlocksResponse;
             })();
 
             v1.BlockRequest = (function() {

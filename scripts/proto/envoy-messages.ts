@@ -70,7 +70,7 @@ export const streamed: Readonly<Record<string, string>> = {
   'envoy.service.accesslog.v3.StreamAccessLogsMessage.TCPAccessLogEntries': 'log_entry',
   'envoy.data.accesslog.v3.TCPAccessLogEntry': 'common_properties',
   'envoy.data.accesslog.v3.AccessLogCommon':
-    'downstream_remote_address downstream_local_address tls_properties upstream_cluster response_flags upstream_transport_failure_reason custom_tags:map<string,string> downstream_transport_failure_reason access_log_type',
+    'downstream_remote_address downstream_direct_remote_address downstream_local_address tls_properties upstream_cluster response_flags upstream_transport_failure_reason custom_tags:map<string,string> downstream_transport_failure_reason access_log_type',
   'envoy.data.accesslog.v3.AccessLogType': '',
   'envoy.data.accesslog.v3.TLSProperties':
     'local_certificate_properties peer_certificate_properties',

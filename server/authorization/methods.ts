@@ -101,6 +101,7 @@ const services: Readonly<Record<string, Rules>> = {
     GetPolicyStatus: operators,
     BlockIdentity: operators,
     UnblockIdentity: operators,
+    ListBlocks: operators,
     CheckNamespace: operators,
     CheckCluster: operators,
   },

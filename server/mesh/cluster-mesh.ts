@@ -29,6 +29,8 @@ import { PolicySet } from './policy/policy-set.ts';
 import { PolicyWatch } from './policy/policy-watch.ts';
 import { SidecarStates } from './policy/sidecar-states.ts';
 import { StatusWriter } from './policy/status-writer.ts';
+import { findUnreportedRequests } from './policy/unreported-requests.ts';
+import { accessOf } from './policy/verdict.ts';
 import { ConnectionLog, type ReportedTotal } from './report/connection-log.ts';
 import { PodEvents } from './report/pod-events.ts';
 import { findMeshStatus, meshStatusReasons, type PodMeshStatus } from './report/pod-mesh-status.ts';
@@ -206,7 +208,13 @@ export class ClusterMesh implements MeshView {
   report(nodeUid: string, total: ReportedTotal): boolean {
     const report = this.connections.add(nodeUid, total);
     if (report === undefined) return false;
-    recordReport(this.observations, report, this.clock.now());
+    const { pod, connection } = report;
+    const requestRules = findUnreportedRequests(this, pod, accessOf(connection))?.digest;
+    recordReport(
+      this.observations,
+      { ...report, connection: { ...connection, requestRules } },
+      this.clock.now(),
+    );
     return !this.#denials.note(report) && total.outcome === 'mtls';
   }
 

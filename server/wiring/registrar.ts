@@ -51,7 +51,12 @@ export function startRegistrar(
   };
   return {
     registrars,
-    methods: registrarApi({ registrars, entries: cache.entries, agents: attestation.agents }),
+    methods: registrarApi({
+      registrars,
+      entries: cache.entries,
+      blocks: cache.blocks,
+      agents: attestation.agents,
+    }),
     onServing: start,
     async catchUp() {
       start();

@@ -1,4 +1,5 @@
 import type { TestContext } from 'node:test';
+import type { KubeObject } from '../../common/kube/kube-object.ts';
 import { meshBlockMethods } from '../../server/api/mesh/block-methods.ts';
 import { meshOperatorMethods } from '../../server/api/mesh/operator-methods.ts';
 import { meshPolicyMethods } from '../../server/api/mesh/policy-methods.ts';
@@ -13,7 +14,7 @@ import { objectOf } from '../server/registrar.ts';
 
 type Total = Omit<ReportedTotal, 'last_seen_ms'>;
 type UseCli = (fixture: CliFixture) => Promise<void>;
-type Shop = Awaited<ReturnType<typeof meshWorld>> &
+export type Shop = Awaited<ReturnType<typeof meshWorld>> &
   CliFixture & {
     /** Reports totals as just seen by the agent of n1, and stores them. */
     readonly report: (...totals: readonly Total[]) => Promise<void>;
@@ -35,6 +36,15 @@ export function webToOrders(more: Partial<Total> = {}): Total {
     added: 1,
     ...more,
   };
+}
+
+/** Returns the text of a file with these policies. One without a namespace is a ClusterMeshPolicy. */
+export function policyFile(policies: readonly KubeObject[]): string {
+  const kindOf = ({ metadata }: KubeObject) =>
+    metadata.namespace ? 'MeshPolicy' : 'ClusterMeshPolicy';
+  return policies
+    .map((one) => JSON.stringify({ apiVersion: 'sigil.dev/v1alpha1', kind: kindOf(one), ...one }))
+    .join('\n---\n');
 }
 
 /** Returns a pod whose sidecar enforces policies. Its name starts with that of its Deployment. */

@@ -37,6 +37,7 @@ export const meshService = {
   GetPolicyStatus: unary(`${service}/GetPolicyStatus`, v1.MeshListRequest, v1.PolicyStatusResponse),
   BlockIdentity: unary(`${service}/BlockIdentity`, v1.BlockRequest, v1.BlockResponse),
   UnblockIdentity: unary(`${service}/UnblockIdentity`, v1.BlockRequest, v1.BlockResponse),
+  ListBlocks: unary(`${service}/ListBlocks`, v1.ListBlocksRequest, v1.ListBlocksResponse),
   CheckNamespace: unary(`${service}/CheckNamespace`, v1.MeshListRequest, v1.CheckNamespaceResponse),
   CheckCluster: unary(`${service}/CheckCluster`, v1.MeshListRequest, v1.CheckClusterResponse),
 };

@@ -43,6 +43,9 @@ export function meshBlockMethods(options: BlockOptions): readonly ServedMethod[]
     }
   };
   return [
+    serveUnary(meshService.ListBlocks, () =>
+      Promise.resolve({ spiffe_ids: [...blocks.all.keys()].sort() }),
+    ),
     serveUnary(meshService.BlockIdentity, async (request, call) => {
       const id = parseBlockable(request.spiffe_id, options.config.trustDomain);
       if (blocks.all.size >= maxBlocks && !blocks.all.has(id))

@@ -4,9 +4,9 @@ import { serveStream, serveUnary } from '../../../common/rpc/serve.ts';
 import { meshService } from '../../../common/rpc/services/server-mesh.ts';
 import type { MeshView } from '../../mesh/mesh-view.ts';
 import type { Pod, Service } from '../../mesh/model/facts.ts';
-import type { ObjectsView } from '../../mesh/model/mesh-objects.ts';
 import { knownConnections, workloadConnections } from '../../mesh/observations/connections.ts';
 import { isReporting } from '../../mesh/observations/coverage.ts';
+import { blockHint, blocksAround } from '../../mesh/policy/blocks.ts';
 import { explainWithPolicies } from '../../mesh/policy/explain-policies.ts';
 import { judgeConnection } from '../../mesh/policy/verdict.ts';
 import type { Connection } from '../../mesh/report/connection-log.ts';
@@ -23,8 +23,13 @@ export function meshOperatorMethods(meshes: readonly MeshView[]): readonly Serve
     serveStream(meshService.ListPods, async (stream) => {
       for await (const { cluster, namespace } of stream.messages) {
         const mesh = await chooseMesh(meshes, cluster);
+        const blocked = blocksAround(mesh, namespace);
         for (const pods of pagesOf(await podMessages(mesh, namespace)))
-          await stream.send({ pods, is_unknown_namespace: isUnknownNamespace(mesh, namespace) });
+          await stream.send({
+            pods,
+            is_unknown_namespace: isUnknownNamespace(mesh, namespace),
+            blocked_ids: blocked.splice(0),
+          });
       }
     }),
     serveStream(meshService.ListConnections, async (stream) => {
@@ -45,11 +50,11 @@ export function meshOperatorMethods(meshes: readonly MeshView[]): readonly Serve
     serveUnary(meshService.ExplainCall, async (request) => {
       const mesh = await chooseMesh(meshes, request.cluster);
       const { objects } = mesh;
-      const callers = podsNamed(objects, 'from', request.from);
+      const callers = podsNamed(mesh, 'from', request.from);
       const service = objects.services.get(request.to);
       const called: readonly [Pod | Service, ...Pod[]] =
         service === undefined
-          ? podsNamed(objects, 'to', request.to)
+          ? podsNamed(mesh, 'to', request.to)
           : [service, ...objects.podsOf(service), ...mesh.builder.workloadsOf(service)];
       const { seen, ...caveats } = seenBetween(mesh, callers, called, mesh.clock.now());
       return {
@@ -98,10 +103,11 @@ function withVerdicts(mesh: MeshView, connections: readonly Connection[]) {
 /**
  * Returns the pod with this name, or else the pods of the workload with this name, newest first.
  */
-function podsNamed({ pods }: ObjectsView, field: string, key: string): [Pod, ...Pod[]] {
+function podsNamed(mesh: MeshView, field: string, key: string): [Pod, ...Pod[]] {
   const [, namespace, name = ''] = /^([^/]{1,63})\/([^/]{1,253})$/.exec(key) ?? [];
   if (namespace === undefined)
     throw new SpiffeError('INVALID_ARGUMENT', `${field} must be NAMESPACE/NAME`);
+  const { pods } = mesh.objects;
   const named = pods.get(key);
   if (named !== undefined) return [named];
   const owned = pods
@@ -114,7 +120,7 @@ function podsNamed({ pods }: ObjectsView, field: string, key: string): [Pod, ...
   if (first === undefined)
     throw new SpiffeError(
       'NOT_FOUND',
-      `${field}: no running pod or workload is named ${JSON.stringify(key)}`,
+      `${field}: no running pod or workload is named ${JSON.stringify(key)}${blockHint(mesh, key)}`,
     );
   return [first, ...others];
 }

@@ -5,7 +5,7 @@ import { serveUnary } from '../../../common/rpc/serve.ts';
 import { meshService } from '../../../common/rpc/services/server-mesh.ts';
 import { policyApiVersion, readPolicy, type MeshPolicy } from '../../../mesh/policy/resource.ts';
 import type { MeshView } from '../../mesh/mesh-view.ts';
-import { namespaceGaps, watchedSinceMs } from '../../mesh/observations/coverage.ts';
+import { namespaceGaps, watchedSinceMs, type Gap } from '../../mesh/observations/coverage.ts';
 import { checkDrafts } from '../../mesh/policy/check-drafts.ts';
 import { enforcementReport } from '../../mesh/policy/enforcement-report.ts';
 import { suggestPolicies } from '../../mesh/policy/suggest.ts';
@@ -47,18 +47,25 @@ export function meshPolicyMethods(meshes: readonly MeshView[]): readonly ServedM
         cut_off: cutOff.slice(0, maxListed),
         cut_off_total: cutOff.length,
         warnings: warnings.slice(0, maxListed),
-        coverage: namespaces.map((namespace) => coverageOf(mesh, namespace, sinceMs)),
+        coverage: namespaces.map(({ namespace, gaps }) =>
+          coverageOf(
+            mesh,
+            namespace,
+            sinceMs,
+            gaps.slice(0, Math.ceil(maxListed / namespaces.length)),
+          ),
+        ),
       };
     }),
   ];
 }
 
-function coverageOf(mesh: MeshView, namespace: string, sinceMs: number) {
+function coverageOf(mesh: MeshView, namespace: string, sinceMs: number, more: readonly Gap[] = []) {
   const nowMs = mesh.clock.now();
   return {
     namespace,
     watched_ms: Math.floor(nowMs - Math.max(sinceMs, watchedSinceMs(mesh, namespace, nowMs))),
-    gaps: namespaceGaps(mesh, namespace, nowMs).filter(
+    gaps: [...namespaceGaps(mesh, namespace, nowMs), ...more].filter(
       ({ until_ms: untilMs }) => untilMs >= sinceMs,
     ),
   };

@@ -15,6 +15,7 @@ import { pagesOf } from '../pages-of.ts';
 interface RegistrarApiOptions {
   readonly registrars: readonly ClusterRegistrar[];
   readonly entries: { values(): Iterable<RegistrationEntry> };
+  readonly blocks: { readonly all: ReadonlyMap<string, unknown> };
   readonly agents: { selectorsOf(agentId: SpiffeId): readonly Selector[] };
 }
 
@@ -22,6 +23,7 @@ interface RegistrarApiOptions {
 export function registrarApi({
   registrars,
   entries,
+  blocks,
   agents,
 }: RegistrarApiOptions): readonly ServedMethod[] {
   return [
@@ -42,7 +44,7 @@ export function registrarApi({
         await stream.send({ origins });
     }),
     serveUnary(registrarService.ExplainPod, async ({ cluster, pod }) =>
-      explain(choose(registrars, cluster), pod, () => true),
+      explain(choose(registrars, cluster), blocks, pod, () => true),
     ),
     serveUnary(registrarService.ExplainOwnPod, async ({ pod }, call) => {
       const selectors = agents.selectorsOf(callerIdOf(call));
@@ -50,7 +52,7 @@ export function registrarApi({
         selectors.some(({ type, value }) => type === 'k8s_psat' && value === wanted);
       const registrar = registrars.find(({ name }) => has(`cluster:${name}`));
       if (registrar === undefined) return { verdicts: [] };
-      return explain(registrar, pod, (nodeUid) => has(`agent_node_uid:${nodeUid}`));
+      return explain(registrar, blocks, pod, (nodeUid) => has(`agent_node_uid:${nodeUid}`));
     }),
   ];
 }
@@ -74,6 +76,7 @@ function choose(registrars: readonly ClusterRegistrar[], cluster: string): Clust
 
 async function explain(
   registrar: ClusterRegistrar,
+  blocks: RegistrarApiOptions['blocks'],
   key: string,
   maySee: (nodeUid: string) => boolean,
 ) {
@@ -85,9 +88,19 @@ async function explain(
   if (pod === undefined || !maySee(nodes.get(pod.node)?.metadata.uid ?? '')) {
     throw new SpiffeError('NOT_FOUND', `pod ${JSON.stringify(key)} is not known`);
   }
+  const verdicts = explainPod(situation, pod);
+  // The message of a registered identity is its SPIFFE ID.
+  const blocked = new Set(
+    verdicts.map(({ message }) => message).filter((id) => blocks.all.has(id)),
+  );
   return {
     verdicts: [
-      ...explainPod(situation, pod),
+      ...verdicts,
+      ...[...blocked].map((id) => ({
+        source: 'Block',
+        reason: 'Blocked',
+        message: `the server signs nothing for ${id}; "sigil unblock" lifts that`,
+      })),
       ...registrar.podExplainers.flatMap((explainer) => explainer(key)),
     ],
   };

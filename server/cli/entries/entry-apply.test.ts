@@ -326,3 +326,14 @@ test('entry apply keeps the entries of every file', async (t) => {
   const { created, deleted, unchanged } = JSON.parse(out) as Applied;
   assert.deepEqual([created.length, deleted.length, unchanged, err], [1, 0, 1, '']);
 });
+
+test('entry explain names a block, with and without an entry', async (t) => {
+  const run = await setUp(t);
+  const flag = '-spiffeID spiffe://zeta.test/a';
+  await run(`mesh block ${flag}`);
+  assert.match((await run(`entry explain ${flag}`)).err, /no such entry .*\/a is blocked/);
+  await run('entry apply -f -', file(entry('/a')));
+  assert.match((await run(`entry explain ${flag}`)).out, /but spiffe:.*\/a is blocked/);
+  await run(`mesh unblock ${flag}`);
+  assert.doesNotMatch((await run(`entry explain ${flag}`)).out, /blocked/);
+});

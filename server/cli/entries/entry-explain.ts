@@ -14,7 +14,12 @@ import { adminFlags, withServer } from '../shared/admin-connection.ts';
 import type { AgentMessage } from '../agents/agent-text.ts';
 import { missingSelectors, routesOf, type ServerSnapshot } from './entry-routes.ts';
 import type { EntryMessage } from './entry-text.ts';
-import { listAllAgents, listAllEntries, listAllOrigins } from '../shared/list-all.ts';
+import {
+  listAllAgents,
+  listAllEntries,
+  listAllOrigins,
+  listAllBlocks,
+} from '../shared/list-all.ts';
 import { clusterFlag } from '../registration/registration-commands.ts';
 import { findTtlWarnings } from './ttl-warnings.ts';
 
@@ -115,9 +120,15 @@ async function explain(
   const desired = entries.filter(
     ({ id, spiffe_id }) => id === query.entryId || spiffeIdText(spiffe_id) === query.spiffeId,
   );
+  const blocked = await listAllBlocks(client);
+  if (desired.length === 0 && blocked.includes(query.spiffeId))
+    throw new SpiffeError(
+      'NOT_FOUND',
+      `no such entry is registered, and ${blockObstacle(query.spiffeId)}`,
+    );
   const explanations: Explanation[] = [];
   for (const entry of desired) {
-    const answer = explainEntry(entry, { serverId, entries, agents, origins }, query, now);
+    const answer = explainEntry(entry, { serverId, entries, agents, origins, blocked }, query, now);
     const warnings = await findTtlWarnings(client, [entry], now);
     explanations.push(warnings.length === 0 ? answer : { ...answer, warnings });
   }
@@ -126,7 +137,7 @@ async function explain(
 
 function explainEntry(
   entry: EntryMessage,
-  snapshot: ServerSnapshot,
+  snapshot: ServerSnapshot & { readonly blocked: readonly string[] },
   query: ExplainQuery,
   now: number,
 ): Explanation {
@@ -145,12 +156,17 @@ function explainEntry(
             'it is a node alias: it names nodes, and no workload gets it; entries below it are served',
           ]
         : []),
+      ...snapshot.blocked.filter((id) => id === spiffeIdText(entry.spiffe_id)).map(blockObstacle),
       ...deadEnds,
       ...agents.flatMap(({ agent }) => agentObstacles(agent, now)),
       ...queryObstacles(entry, agents, query),
       ...entryObstacles(entry, now),
     ],
   };
+}
+
+function blockObstacle(id: string): string {
+  return `${id} is blocked, so the server signs nothing for it; "mesh unblock" lifts that`;
 }
 
 function aliasRoutes(alias: EntryMessage, { agents }: ServerSnapshot): ReturnType<typeof routesOf> {

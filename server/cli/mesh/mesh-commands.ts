@@ -16,7 +16,13 @@ import { adminFlags } from '../shared/admin-connection.ts';
 import { meshBlockCommands } from './mesh-block-commands.ts';
 import { requireFlags, warnOfUnknownNamespace, withMesh } from './mesh-connection.ts';
 import { meshPolicyCommands } from './mesh-policy-commands.ts';
-import { connectionsText, findingsText, statusText, verdictsText } from './mesh-text.ts';
+import {
+  connectionsText,
+  findingsText,
+  statusText,
+  verdictsText,
+  blocksText,
+} from './mesh-text.ts';
 import { clusterFlag } from '../registration/registration-commands.ts';
 
 const listFlags = {
@@ -41,7 +47,13 @@ const status = defineCommand({
     );
     warnOfUnknownNamespace(io, flags.namespace, pages);
     const pods = pages.flatMap((page) => page.pods);
-    printMessage(io, flags.output, { pods }, () => statusText(pods));
+    const blocked = pages.flatMap((page) => page.blocked_ids);
+    printMessage(
+      io,
+      flags.output,
+      { pods, blocked_ids: blocked },
+      () => statusText(pods) + blocksText(blocked),
+    );
     return exitCodes.ok;
   },
 });

@@ -6,7 +6,7 @@ import { meshService, type ObservationCoverage } from '../../../common/rpc/servi
 import { oneLine } from '../../../common/text/one-line.ts';
 import { span } from '../../console/wording.ts';
 import { adminFlags } from '../shared/admin-connection.ts';
-import { requireFlags, withMesh } from './mesh-connection.ts';
+import { requireFlags, withMesh, warnOfUnknownNamespace } from './mesh-connection.ts';
 import { connectionsText, policyStatusText } from './mesh-text.ts';
 import { clusterFlag } from '../registration/registration-commands.ts';
 import { readPolicyFiles } from './policy-files.ts';
@@ -55,7 +55,9 @@ const check = defineCommand({
       'A YAML or JSON file with policies of either kind; - is standard input; repeatable',
     ),
     namespace: stringFlag('The namespace of policies that name none'),
-    failOnGaps: booleanFlag('Also fail if calls may be missing from the observations'),
+    failOnGaps: booleanFlag(
+      'Also fail if calls may be missing from the observations, or cannot be judged',
+    ),
   },
   run: async (flags, io) => {
     requireFlags({ f: flags.f.join('') });
@@ -93,6 +95,7 @@ const status = defineCommand({
     const answer = await withMesh(flags, io, (client) =>
       client.call(meshService.GetPolicyStatus, flags),
     );
+    warnOfUnknownNamespace(io, flags.namespace, [answer]);
     printMessage(io, flags.output, answer, () => policyStatusText(answer));
     return exitCodes.ok;
   },

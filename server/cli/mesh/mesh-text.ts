@@ -35,6 +35,10 @@ export function statusText(pods: readonly MeshPod[]): string {
   return `${lines.sort().join('')}${noun}: ${pods.length}. With a sidecar: ${count('mode')}. Accepting plaintext clients: ${count('accepts_plain')}.${exposed}\n`;
 }
 
+export function blocksText(ids: readonly string[]): string {
+  return ids.length === 0 ? '' : withDetails('Blocked until "sigil unblock":', ids);
+}
+
 /** Formats connections. `by` selects whether each end is shown as its pod or as its workload. */
 export function connectionsText(
   all: readonly MeshConnection[],

@@ -14,10 +14,16 @@ import { clientCommands } from '../client-commands.ts';
 function withCommands(
   { registrar, index }: Awaited<ReturnType<typeof runRegistrar>>,
   use: (cli: CliFixture) => Promise<void>,
+  blocked = new Map<string, unknown>(),
 ) {
   return withCliFixture(
     clientCommands,
-    registrarApi({ registrars: [registrar], entries: index, agents: { selectorsOf: () => [] } }),
+    registrarApi({
+      registrars: [registrar],
+      entries: index,
+      blocks: { all: blocked },
+      agents: { selectorsOf: () => [] },
+    }),
     use,
   );
 }
@@ -111,4 +117,17 @@ test('entry explain -pod names a resource of another class, and the setting that
     await settle();
     assert.doesNotMatch((await explain()).join(), /copied: NotSelected/);
   });
+});
+
+test('entry explain -pod names the block of a pod outside the mesh', async (t) => {
+  const { start, settle } = shopWorld(t);
+  const explain = async ({ run }: CliFixture) => {
+    await settle();
+    assert.match((await run('entry explain $SOCKET -pod shop/web-0')).out, /Blocked.*sa\/web/);
+  };
+  await withCommands(
+    await start(),
+    explain,
+    new Map([['spiffe://example.test/ns/shop/sa/web', {}]]),
+  );
 });

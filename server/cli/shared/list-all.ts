@@ -3,6 +3,7 @@ import { hasCode } from '../../../common/errors/spiffe-error.ts';
 import type { Init } from '../../../common/rpc/contract.ts';
 import { agentService } from '../../../common/rpc/services/agent.ts';
 import { entryService } from '../../../common/rpc/services/entry.ts';
+import { meshService } from '../../../common/rpc/services/server-mesh.ts';
 import { registrarService } from '../../../common/rpc/services/server-registrar.ts';
 import type { EntryOrigin } from '../../../common/spiffe/registration-entry.ts';
 import type { spire } from '../../../proto/gen/spire-api.js';
@@ -61,6 +62,16 @@ export async function listAllOrigins(client: RpcClient): Promise<Origins> {
     if (!hasCode(error, 'UNIMPLEMENTED')) throw error;
   }
   return origins;
+}
+
+/** Lists the blocked SPIFFE IDs. Returns none for a server that cannot list them. */
+export async function listAllBlocks(client: RpcClient): Promise<readonly string[]> {
+  try {
+    return (await client.call(meshService.ListBlocks, {})).spiffe_ids;
+  } catch (error) {
+    if (hasCode(error, 'UNIMPLEMENTED')) return [];
+    throw error;
+  }
 }
 
 /** Both page sizes stay well under the 4 MiB message limit. */

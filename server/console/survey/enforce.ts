@@ -1,5 +1,6 @@
 import type { MeshView } from '../../mesh/mesh-view.ts';
 import { namespaceGaps, watchedSinceMs } from '../../mesh/observations/coverage.ts';
+import { callerName } from '../../mesh/policy/check-calls.ts';
 import { checkPolicies } from '../../mesh/policy/check-policies.ts';
 import { findAuditGap } from '../../mesh/policy/size-limit.ts';
 import type { Verdict } from '../sheet.ts';
@@ -26,10 +27,12 @@ export function assessEnforce(mesh: MeshView, namespace: string, nowMs: number):
     );
   const audited = policies.filter(({ isEnforcing }) => !isEnforcing);
   if (audited.length === 0) return verdict('good', 'Already enforcing');
-  const { cutOff } = checkPolicies(mesh, namespace, audited, nowMs - mesh.retentionMs);
-  const callers = new Set(
-    cutOff.map(({ from }) => from.workload || from.spiffe_id || 'an unknown client'),
+  // The namespace enforces first, and the cluster after it. Neither step may break a call.
+  const own = audited.filter(({ isClusterWide }) => !isClusterWide);
+  const checks = (own.length < audited.length ? [own, audited] : [own]).map((drafts) =>
+    checkPolicies(mesh, namespace, drafts, nowMs - mesh.retentionMs),
   );
+  const callers = new Set(checks.flatMap(({ cutOff }) => cutOff.map(callerName)));
   if (callers.size > 0)
     return verdict(
       'warn',
@@ -38,7 +41,8 @@ export function assessEnforce(mesh: MeshView, namespace: string, nowMs: number):
     );
   const gaps = namespaceGaps(mesh, namespace, nowMs);
   const recent = gaps.find(({ until_ms: untilMs }) => nowMs - untilMs < dayMs);
-  const caveat = recent?.message ?? findAuditGap(policies);
+  const caveat =
+    recent?.message ?? findAuditGap(policies) ?? checks.flatMap((one) => one.gaps)[0]?.message;
   if (caveat !== undefined) return verdict('quiet', 'Cannot tell', sentence(caveat));
   const watchedMs = nowMs - watchedSinceMs(mesh, namespace, nowMs);
   const finding = `No observed call would be denied, after ${span(watchedMs)} of watching`;

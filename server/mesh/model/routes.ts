@@ -1,9 +1,5 @@
-import {
-  plaintextCaller,
-  ruleAllows,
-  selectPolicies,
-  type ResolvedPolicy,
-} from '../../../mesh/policy/decision.ts';
+import { PodAccess } from '../../../mesh/policy/access.ts';
+import { plaintextCaller, type ResolvedPolicy } from '../../../mesh/policy/decision.ts';
 import { hasPort, sidecar as sidecarFacts, type PortRange } from '../../../mesh/sidecar/sidecar.ts';
 import type { SidecarRecord } from '../../../mesh/webhook/pod-spec.ts';
 import type { MeshSettings } from '../../cluster/mesh-config.ts';
@@ -136,29 +132,17 @@ export function findPlainCause(
   return `port ${port} of pod ${key} takes no mTLS: ${cause}`;
 }
 
-export function refusesPlain(objects: ObjectsView, backend: Backend): boolean {
-  const { sidecar } = backend.pod;
-  return (
-    sidecar?.mode === 'strict' &&
-    !hasPort(sidecar.permissivePorts, backend.port) &&
-    findPlainCause(objects, backend) === undefined
-  );
-}
-
-/** Returns true if a backend accepts mTLS, and its policies deny every plaintext call. */
-function deniesPlain(
+/** Returns true if a backend accepts mTLS, and is strict or has policies that do not admit plaintext from every address. */
+export function refusesPlain(
   objects: ObjectsView,
   backend: Backend,
-  policies: readonly ResolvedPolicy[],
+  policies: readonly ResolvedPolicy[] = [],
 ): boolean {
-  const { pod, port } = backend;
-  if (pod.sidecar?.protocol === 1 || findPlainCause(objects, backend) !== undefined) return false;
-  const selecting = selectPolicies(policies, pod.labels);
-  const call = { caller: plaintextCaller, port, isHttpPort: pod.sidecar?.httpPorts.includes(port) };
-  return (
-    selecting.length > 0 &&
-    !selecting.some(({ rules }) => rules.some((rule) => ruleAllows(rule, call)))
-  );
+  if (findPlainCause(objects, backend) !== undefined) return false;
+  const access = new PodAccess(backend.pod, policies);
+  const { outcome } = access.decide({ caller: plaintextCaller, port: backend.port });
+  const isLimited = outcome === 'denied' || outcome === 'unknown';
+  return outcome === 'refused' || (isLimited && access.findBypass(backend.port) === undefined);
 }
 
 /** Returns false for a pod that is not about to get traffic. A Job's pod often carries the labels of a Service by accident. */
@@ -182,8 +166,7 @@ function decide(
     .filter(({ pod }) => mayGetTraffic(pod))
     .map((backend) => findPlainCause(objects, backend))
     .find(Boolean);
-  const needsMtls = (one: Backend) =>
-    one.pod.isReady && (refusesPlain(objects, one) || deniesPlain(objects, one, policies));
+  const needsMtls = (one: Backend) => one.pod.isReady && refusesPlain(objects, one, policies);
   const isMixed = reason !== undefined;
   if (isMixed && named.length === 0 && !backends.some(needsMtls))
     return { kind: 'plain', reason, isMixed };

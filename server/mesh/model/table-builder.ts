@@ -61,6 +61,15 @@ export class TableBuilder {
     return [...(this.#routesByService.get(service.key)?.values() ?? [])].flat();
   }
 
+  /** Returns the routes of a Service that other enforcing policies would turn from plaintext to mTLS, or back. */
+  switchedRoutes(service: Service, policies: readonly ResolvedPolicy[]): Route[] {
+    const mixed = this.routesOf(service).filter(({ decision }) => decision.isMixed);
+    if (mixed.length === 0) return [];
+    return routesOf(this.#objects, this.#settings, service, policies).filter(({ port, decision }) =>
+      mixed.some((now) => now.port === port && now.decision.kind !== decision.kind),
+    );
+  }
+
   /** Returns true if a Service has no routes, because they would exceed the limit of its namespace. */
   isOverBudget({ key, namespace }: Service): boolean {
     return this.#excess.of(namespace).has(key);

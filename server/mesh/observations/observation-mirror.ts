@@ -3,6 +3,7 @@ import type { Clock } from '../../../common/clock/clock.ts';
 import type { ObservationStore, ObservationUpdate } from '../../datastore/observation-store.ts';
 import { Groups } from '../../cluster/groups.ts';
 import { isValid, keyOf, laneOf, subjectOf, type Fact, type Observation } from './fact.ts';
+import { mergeSightings } from './merge-sightings.ts';
 import { RowQuota } from './row-quota.ts';
 
 interface MirrorOptions {
@@ -29,6 +30,8 @@ export class ObservationMirror {
   readonly #options: MirrorOptions;
   readonly #rows = new Map<string, Observation>();
   readonly #pending = new Map<string, Pending>();
+  /** The updates that are no longer pending, and have not been read back yet. */
+  readonly #written = new Map<string, Pending>();
   /** The keys of the stored rows. */
   readonly #lanes = new Groups<string>();
   readonly #quota = new RowQuota();
@@ -59,8 +62,10 @@ export class ObservationMirror {
   /** Queues a sighting for the next `sync`. Returns false if its row does not fit. */
   note(fact: Fact, { atMs, added = 0, minCount = 0 }: Sighting): boolean {
     const key = keyOf(fact.kind, subjectOf(fact));
-    if (!this.#quota.admit(key, fact)) return false;
-    this.#queue({ key, fact, added, minCount, firstMs: atMs, lastMs: atMs });
+    const [known, next] = [this.#findLatest(key), { fact, lastMs: atMs }];
+    const merged = known ? mergeSightings(known, next, atMs - this.#options.retentionMs) : next;
+    if (!this.#quota.admit(key, merged.fact)) return false;
+    this.#queue({ key, added, minCount, firstMs: atMs, ...merged });
     return true;
   }
 
@@ -69,6 +74,7 @@ export class ObservationMirror {
     const syncing = this.#syncing.then(async () => {
       await this.#write(what);
       await this.#read();
+      this.#written.clear();
     });
     this.#syncing = syncing.then(
       () => (this.isFailing = false),
@@ -91,6 +97,13 @@ export class ObservationMirror {
     for (const row of this.#rows.values()) this.#charge(row);
     for (const { fact } of this.#pending.values()) this.#charge(fact);
     return store.prune(cluster, beforeMs);
+  }
+
+  #findLatest(key: string): Pick<Pending, 'fact' | 'lastMs'> | undefined {
+    const row = this.#rows.get(key);
+    return (
+      this.#pending.get(key) ?? this.#written.get(key) ?? (row && { fact: row, lastMs: row.lastMs })
+    );
   }
 
   #queue(update: Pending): void {
@@ -121,7 +134,10 @@ export class ObservationMirror {
       const page = due
         .slice(start, start + pageSize)
         .flatMap(({ key }) => this.#pending.get(key) ?? []);
-      for (const { key } of page) this.#pending.delete(key);
+      for (const update of page) {
+        this.#pending.delete(update.key);
+        this.#written.set(update.key, update);
+      }
       const updates = page.map(({ fact, ...update }) => ({
         ...update,
         data: JSON.stringify(fact),

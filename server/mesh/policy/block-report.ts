@@ -1,16 +1,7 @@
 import { messageOf } from '../../../common/errors/spiffe-error.ts';
-import {
-  findNetwork,
-  plaintextCaller,
-  selectPolicies,
-  spansOf,
-} from '../../../mesh/policy/decision.ts';
-import { portsText, type PortRange } from '../../../mesh/sidecar/sidecar.ts';
-import { mergeRanges } from '../../../mesh/webhook/pod-options.ts';
 import type { MeshView } from '../mesh-view.ts';
 import type { Pod } from '../model/facts.ts';
 import { plainAccess } from '../report/pod-mesh-status.ts';
-import { findEnforcementGap } from './policy-status.ts';
 
 type Note = Readonly<Record<'cluster' | 'pod' | 'message', string>>;
 
@@ -30,7 +21,7 @@ export async function blockReport(meshes: readonly MeshView[], spiffeId: string)
     const pods = [...mesh.meshStatuses()].map(([pod]) => pod);
     for (const pod of pods.sort((a, b) => (a.key < b.key ? -1 : 1))) {
       const note = (message: string) => ({ cluster, pod: pod.key, message });
-      const open = plaintextPorts(mesh, pod);
+      const open = plainAccess(pod, mesh.policies.of(pod.namespace));
       if (open !== '') plaintext.push(note(open));
       if (mesh.objects.idsOf(pod).includes(spiffeId)) holders.push(note(pod.workload));
       // The sidecar of a compromised pod proves nothing, and may have lost its agent with its identity.
@@ -49,28 +40,6 @@ export async function blockReport(meshes: readonly MeshView[], spiffeId: string)
     plaintext: plaintext.slice(0, maxListed),
     holders: holders.slice(0, maxListed),
   };
-}
-
-/** Describes the ports on which both the pod and its enforcing policies accept some plaintext client; empty if there are none. */
-function plaintextPorts({ policies }: MeshView, pod: Pod): string {
-  const { namespace, labels, sidecar } = pod;
-  const enforcing = selectPolicies(policies.of(namespace), labels).filter((one) => one.isEnforcing);
-  if (sidecar === undefined || enforcing.length === 0 || findEnforcementGap(pod) !== undefined)
-    return plainAccess(pod);
-  const rules = enforcing
-    .flatMap((one) => one.rules)
-    .filter(({ callers }) => callers.some((one) => one === plaintextCaller || findNetwork(one)));
-  if (rules.some(({ ports }) => ports.length === 0)) return plainAccess(pod);
-  const accepted: readonly PortRange[] =
-    sidecar.mode === 'strict' ? [...sidecar.plainPorts, ...sidecar.permissivePorts] : [[1, 65_535]];
-  const allowed = rules
-    .flatMap(spansOf)
-    .flatMap(({ first, last }) =>
-      accepted.map(([from, to]): PortRange => [Math.max(first, from), Math.min(last, to)]),
-    )
-    .filter(([first, last]) => first <= last);
-  const ports = mergeRanges([...sidecar.excludedPorts, ...allowed]);
-  return ports.length === 0 ? '' : `ports ${portsText(ports)}`;
 }
 
 function findGap({ sidecars }: MeshView, pod: Pod) {

@@ -9,6 +9,9 @@ export function checkDrafts(mesh: JudgedMesh, given: readonly MeshPolicy[], sinc
   const { callers, objects, policies } = mesh;
   // Keep the last of two policies with the same name, as kubectl would.
   const drafts = [...new Map(given.map((one) => [`${one.namespace}/${one.name}`, one])).values()];
+  const repeated = given
+    .filter((one) => !drafts.includes(one))
+    .map((one) => `policy ${nameOf(one)}: it is given more than once, and only the last counts`);
   const appliesIn = (name: string, { namespace, namespaceSelector: selector }: MeshPolicy) =>
     selector === undefined ? namespace === name : callers.isSelected(name, selector);
   const isInMesh = (name: string) =>
@@ -30,15 +33,19 @@ export function checkDrafts(mesh: JudgedMesh, given: readonly MeshPolicy[], sinc
       .map(({ draft, policy }) => inNamespace(draft, policy, namespace, callers));
     const check = checkPolicies(mesh, namespace, resolved, sinceMs, clusterWide);
     for (const policy of check.effective) effective.add(policyName(policy, namespace));
-    return check;
+    return { namespace, ...check };
   });
   const idle = drafts
-    .map(({ name, namespace }) => policyName({ name, isClusterWide: namespace === '' }, namespace))
+    .map(nameOf)
     .filter((name) => !effective.has(name))
     .map((name) => `policy ${name}: podSelector matches no pod with a sidecar`);
   return {
-    namespaces: [...namespaces],
+    namespaces: checks.map(({ namespace, gaps }) => ({ namespace, gaps })),
     cutOff: checks.flatMap((check) => check.cutOff),
-    warnings: [...new Set([...idle, ...checks.flatMap((check) => check.warnings)])],
+    warnings: [...new Set([...repeated, ...idle, ...checks.flatMap((check) => check.warnings)])],
   };
+}
+
+function nameOf({ name, namespace }: MeshPolicy): string {
+  return policyName({ name, isClusterWide: namespace === '' }, namespace);
 }

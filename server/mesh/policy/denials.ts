@@ -26,7 +26,9 @@ export class Denials {
   note({ pod, connection, added }: Report): boolean {
     const verdict = judgeConnection(this.#mesh, connection);
     const isDenied = connection.outcome === 'denied';
-    if (!isDenied && verdict?.outcome !== 'would_deny') return verdict?.outcome === 'denied';
+    // Where the report lacks something, the sidecar's own answer counts.
+    const outcome = verdict?.outcome === 'unknown' ? connection.outcome : verdict?.outcome;
+    if (!isDenied && outcome !== 'would_deny') return outcome === 'denied';
     if (added === 0) return true;
     const caller = callerOf(connection);
     const called = connection.to.spiffe_id || (this.#mesh.objects.idsOf(pod)[0] ?? '');

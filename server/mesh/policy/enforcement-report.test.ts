@@ -31,7 +31,13 @@ test('mesh policy status is enforced only while every sidecar has the present po
     assert.equal((await status())['enforced'], true);
     cluster.delete(meshPoliciesPath(''), 'shop/orders');
     await apply();
-    assert.deepEqual(await status(), { enforced: false, error: '', waiting, policies: [] });
+    assert.deepEqual(await status(), {
+      enforced: false,
+      error: '',
+      is_unknown_namespace: false,
+      waiting,
+      policies: [],
+    });
   }));
 
 test('mesh policy status is not enforced while a folder has unread changes or an error', (t) =>

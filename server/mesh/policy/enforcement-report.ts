@@ -1,6 +1,7 @@
+import { findEnforcementGap } from '../../../mesh/policy/access.ts';
 import type { MeshView } from '../mesh-view.ts';
 import { describeFindings, findingsOf } from './pod-findings.ts';
-import { findEnforcementGap, statusIn } from './policy-status.ts';
+import { statusIn } from './policy-status.ts';
 
 /**
  * Returns a `PolicyStatusResponse`; the empty namespace stands for all. It looks at the folders of manifests first, so
@@ -13,6 +14,11 @@ export async function enforcementReport(mesh: MeshView, namespace: string) {
   if (manifests?.failure !== undefined) return { error: manifests.failure };
   await mesh.observations.sync('all');
   await mesh.refresh();
+  if (namespace !== '' && !objects.namespaces.has(namespace))
+    return {
+      is_unknown_namespace: true,
+      waiting: [`the namespace ${JSON.stringify(namespace)} does not exist`],
+    };
 
   const states = (namespace === '' ? policies.namespaces() : [namespace]).flatMap((name) =>
     (namespace === '' ? policies.definedIn(name) : policies.of(name)).map((policy) => {

@@ -1,11 +1,12 @@
-import type { Labels } from '../../../common/kube/kube-object.ts';
-import { allowsPort, type ResolvedRule } from '../../../mesh/policy/decision.ts';
+import { PodAccess } from '../../../mesh/policy/access.ts';
+import type { ResolvedPolicy } from '../../../mesh/policy/decision.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
 import type { MeshView } from '../mesh-view.ts';
 import type { Pod } from '../model/facts.ts';
 import { workloadConnections } from '../observations/connections.ts';
 import { stableName, namespaceOf } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
+import { findStoredPod, type Called } from './verdict.ts';
 
 /** A workload that has sidecars or was called, and the calls that its sidecars accepted. */
 export interface ObservedWorkload {
@@ -13,10 +14,8 @@ export interface ObservedWorkload {
   readonly name: string;
   /** Its pods that have sidecars. */
   readonly pods: readonly Pod[];
-  /** The labels of each running pod, or else of the last pod that reported. */
-  readonly labels: readonly Labels[];
-  /** The ports that all those pods treat as HTTP. */
-  readonly httpPorts: readonly number[];
+  /** Those pods, or else the last one that reported. */
+  readonly members: readonly Called[];
   readonly calls: readonly Connection[];
 }
 
@@ -39,38 +38,28 @@ export function observedWorkloads(
   );
   const pods = Map.groupBy(meshed, ({ workload }) => stableName(workload));
   return [...new Set([...pods.keys(), ...calls.keys()])].sort().map((name) => {
-    const members = pods
-      .get(name)
-      ?.map(({ labels, sidecar }) => ({ labels, httpPorts: sidecar?.httpPorts ?? [] })) ?? [
-      mesh.observations.find('workload', name) ?? { labels: {}, httpPorts: [] },
-    ];
-    return {
-      name,
-      pods: pods.get(name) ?? [],
-      labels: members.map(({ labels }) => labels),
-      httpPorts: members
-        .map(({ httpPorts }): readonly number[] => httpPorts)
-        .reduce((all, own) => all.filter((port) => own.includes(port))),
-      calls: calls.get(name) ?? [],
-    };
+    const last = findStoredPod(mesh, name) ?? { key: name, namespace, labels: {}, sidecar: {} };
+    const running = pods.get(name);
+    return { name, pods: running ?? [], members: running ?? [last], calls: calls.get(name) ?? [] };
   });
 }
 
-/** Returns a warning if the workload declares ports that these rules open to no caller but itself, and that it never called. */
+/** Returns a warning if the workload declares ports that these policies open to no caller but itself, and that it never called. */
 export function findClosedPorts(
   { objects }: Pick<MeshView, 'objects'>,
   { pods, calls }: ObservedWorkload,
-  rules: readonly ResolvedRule[],
+  policies: readonly ResolvedPolicy[],
 ): string | undefined {
   const ownIds = new Set(pods.flatMap((pod) => objects.idsOf(pod)));
-  const forOthers = rules.filter(
-    ({ callers, ports }) => ports.length > 0 || callers.some((one) => !ownIds.has(one)),
+  if (pods[0] === undefined) return undefined;
+  const access = new PodAccess(pods[0], policies);
+  const forAny = access.portsOf(({ callers }) => callers.length > 0);
+  const forOthers = access.portsOf(({ callers, ports }) =>
+    callers.some((one) => ports.length > 0 || !ownIds.has(one)),
   );
+  const ownCalls = calls.filter(({ from }) => ownIds.has(from.spiffe_id));
   const isOpen = (port: number) =>
-    (calls.some((one) => one.port === port && ownIds.has(one.from.spiffe_id))
-      ? rules
-      : forOthers
-    ).some((rule) => rule.callers.length > 0 && allowsPort(rule, port));
+    hasPort(ownCalls.some((one) => one.port === port) ? forAny : forOthers, port);
   const declared = pods.flatMap(({ ports, sidecar }) =>
     ports.map(({ port }) => port).filter((port) => !hasPort(sidecar?.excludedPorts ?? [], port)),
   );

@@ -1,4 +1,4 @@
-import { selectPolicies } from '../../../mesh/policy/decision.ts';
+import { selectPolicies, isInAny, spansOf } from '../../../mesh/policy/decision.ts';
 import { meshLabel } from '../../../mesh/webhook/pod-spec.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import type { ObjectsView } from '../model/mesh-objects.ts';
@@ -29,18 +29,19 @@ function findStars({ rules }: Policy): string[] {
 
 function findServicePorts(objects: ObjectsView, { rules }: Policy, pods: readonly Pod[]): string[] {
   const declared = pods.flatMap(({ ports }) => ports);
-  const undeclared = new Set(rules.flatMap(({ ports }) => ports));
-  for (const { port } of declared) undeclared.delete(port);
-  if (undeclared.size === 0) return [];
+  const named = rules.flatMap(spansOf);
+  const ofPods = new Set(declared.map(({ port }) => port));
+  if (named.every(({ first, last }) => first === last && ofPods.has(first))) return [];
   const services = [...new Set(pods.flatMap((pod) => objects.servicesOf(pod)))];
   const byName = Map.groupBy(declared, ({ name }): number | string => name);
   const targetOf = ({ target }: Service['ports'][number]) =>
     byName.get(target)?.[0]?.port ?? target;
-  const targets = new Set(services.flatMap(({ ports }) => ports.map(targetOf)));
+  const targets = new Set(services.flatMap(({ ports }) => ports.map(targetOf))).union(ofPods);
   return services
     .flatMap(({ key, ports }) =>
       ports
-        .filter(({ port }) => undeclared.has(port) && !targets.has(port))
+        .filter(({ port }) => !targets.has(port) && isInAny(named, port))
+        .filter((one) => !isInAny(named, Number(targetOf(one))))
         .map(
           (one) =>
             `${one.port} is a port of Service ${key}, but rules need the pod's port, ${targetOf(one)}`,

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { policyKey } from '../../../mesh/destinations/table.ts';
-import { ruleAllows, selectPolicies } from '../../../mesh/policy/decision.ts';
+import { selectPolicies } from '../../../mesh/policy/decision.ts';
 import { clusterPoliciesPath, meshPoliciesPath } from '../../../mesh/policy/resource.ts';
+import { ruleAllows } from '../../../mesh/policy/rule-match.ts';
 import { meshWorld } from '../../../testkit/mesh/mesh-world.ts';
 import { idOf } from '../../../testkit/mesh/mesh.ts';
 import { seededRandom } from '../../../testkit/random.ts';

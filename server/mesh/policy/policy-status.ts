@@ -1,6 +1,7 @@
 import { matchesRequirements } from '../../../common/kube/label-selector.ts';
-import { anyAddress, plaintextCaller, ruleAllows, spansOf } from '../../../mesh/policy/decision.ts';
-import { portsText } from '../../../mesh/sidecar/sidecar.ts';
+import { findEnforcementGap, PodAccess } from '../../../mesh/policy/access.ts';
+import { plaintextCaller, spansOf, isInAny, type PortSpan } from '../../../mesh/policy/decision.ts';
+import { portsText, hasPort } from '../../../mesh/sidecar/sidecar.ts';
 import type { MeshView } from '../mesh-view.ts';
 import type { Pod } from '../model/facts.ts';
 import { findMissingBundle, foreignDomainsOf, type Federation } from '../model/federation.ts';
@@ -31,14 +32,6 @@ interface Condition {
   readonly status: 'True' | 'False';
   readonly reason: string;
   readonly message: string;
-}
-
-/** Returns why policies have no effect on a pod; undefined if its sidecar enforces them. */
-export function findEnforcementGap({ sidecar }: Pod): string | undefined {
-  if (sidecar === undefined) return 'no sidecar';
-  return sidecar.protocol < 2
-    ? 'the sidecar is too old to enforce policies; restart the pod'
-    : undefined;
 }
 
 /** What the pods of one namespace add to the status of a policy. */
@@ -240,19 +233,13 @@ export function findOpenStart({ sidecar }: Pod): string | undefined {
     : undefined;
 }
 
-function findClosedPermissivePort({ rules }: Policy, { sidecar }: Pod): string | undefined {
-  const [port] =
-    sidecar?.permissivePorts.find(
-      ([first]) =>
-        !rules.some((rule) =>
-          ruleAllows(rule, {
-            caller: plaintextCaller,
-            address: anyAddress,
-            port: first,
-            isHttpPort: true,
-          }),
-        ),
-    ) ?? [];
+function findClosedPermissivePort(policy: Policy, pod: Pod): string | undefined {
+  const ranges = pod.sidecar?.permissivePorts ?? [];
+  if (ranges.length === 0) return undefined;
+  const open = new PodAccess(pod, [policy]).portsFor({ caller: plaintextCaller });
+  const port = [...ranges.map(([first]) => first), ...open.map(([, last]) => last + 1)].find(
+    (one) => hasPort(ranges, one) && !hasPort(open, one),
+  );
   return port === undefined
     ? undefined
     : `probes and other plaintext clients of the permissive port ${port} are denied, unless another policy allows them`;
@@ -260,10 +247,10 @@ function findClosedPermissivePort({ rules }: Policy, { sidecar }: Pod): string |
 
 function findIneffectiveHttpRule({ rules }: Policy, { sidecar }: Pod): string | undefined {
   const httpPorts = sidecar?.httpPorts ?? [];
+  const hasOtherPort = (span: PortSpan) =>
+    httpPorts.filter((port) => isInAny([span], port)).length <= span.last - span.first;
   const index = rules.findIndex(
-    ({ http, ports }) =>
-      http !== undefined &&
-      (httpPorts.length === 0 || ports.some((port) => !httpPorts.includes(port))),
+    (rule) => rule.http && (httpPorts.length === 0 || spansOf(rule).some(hasOtherPort)),
   );
   return index < 0
     ? undefined

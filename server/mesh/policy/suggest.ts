@@ -3,17 +3,19 @@
  * existing policy with its mode and rules, and only adds.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { asEnforcing } from '../../../mesh/policy/access.ts';
 import { selectPolicies } from '../../../mesh/policy/decision.ts';
 import { readPolicy } from '../../../mesh/policy/resource.ts';
 import { meshLabel } from '../../../mesh/webhook/pod-spec.ts';
 import type { MeshView } from '../mesh-view.ts';
 import { foreignDomainsOf } from '../model/federation.ts';
+import { omittedCallers } from './blocks.ts';
 import { findClosedPorts, observedWorkloads, type ObservedWorkload } from './observed-workloads.ts';
 import { selectsAll } from './policy-mistakes.ts';
 import { resolvePolicy, type Policy } from './resolve-policy.ts';
 import { commentOf, policyText, type PolicyDraft, type RuleDraft } from './policy-text.ts';
 import { suggestRules } from './suggested-rules.ts';
-import { callerOf } from './verdict.ts';
+import { callerOf, accessTo } from './verdict.ts';
 import { readOwnerSelectors, selectorFor } from './workload-selector.ts';
 
 interface SuggestOptions {
@@ -41,6 +43,12 @@ export async function suggestPolicies(mesh: MeshView, options: SuggestOptions): 
   const warnings = invalid.map(
     ({ name }) => `policy ${name} is invalid, and is left out; see its status`,
   );
+  warnings.push(
+    ...omittedCallers(
+      mesh,
+      workloads.flatMap(({ calls }) => calls),
+    ),
+  );
   const names = new Set(own.map(({ name }) => name));
   const created: PolicyDraft[] = [];
 
@@ -48,9 +56,7 @@ export async function suggestPolicies(mesh: MeshView, options: SuggestOptions): 
     const [, kind = '', name = ''] = workload.name.split('/');
     const selection = selectorFor(workload, workloads, ownerSelectors.get(workload.name));
     const found = suggestRules(mesh, workload, { ...options, workloads, policies });
-    const isEnforced = workload.labels.every((labels) =>
-      selectPolicies(policies, labels).some(({ isEnforcing }) => isEnforcing),
-    );
+    const isEnforced = workload.members.every((pod) => accessTo(mesh, pod).isEnforced);
     // Rules in mode Audit have no effect beside an enforcing policy, so they go into one that enforces.
     const [target, repeated] =
       [...existing].find(
@@ -178,8 +184,8 @@ function isOnlyFor(
   return (
     !selectsAll(policy) &&
     all.every((one) =>
-      one.labels.every(
-        (labels) => selectPolicies([policy], labels).length > 0 === (one === workload),
+      one.members.every(
+        ({ labels }) => selectPolicies([policy], labels).length > 0 === (one === workload),
       ),
     )
   );
@@ -193,10 +199,7 @@ function warningsFor(
 ): string[] {
   const active = rules.filter(({ isWithheld }) => !isWithheld).map(({ rule }) => rule);
   const object = { metadata: { ...metadata, uid: '' }, spec: { podSelector, mode, rules: active } };
-  const selecting = [
-    resolvePolicy(readPolicy(object), mesh.callers),
-    ...selectPolicies(policies, workload.labels[0] ?? {}),
-  ];
+  const resolved = resolvePolicy(readPolicy(object), mesh.callers);
   const foreign =
     mode === 'Audit' ? foreignDomainsOf(mesh.trustDomain, workload.calls.map(callerOf)) : [];
   return [
@@ -206,14 +209,10 @@ function warningsFor(
     ...foreign.map(
       (domain) => `only an enforcing policy admits the callers of ${domain}, so enforce this one`,
     ),
-    ...(selecting[0]?.unresolved ?? []).map(
+    ...resolved.unresolved.map(
       (caller) => `${caller} is not registered now, and is denied until it is`,
     ),
-    findClosedPorts(
-      mesh,
-      workload,
-      selecting.flatMap((one) => one.rules),
-    ) ?? [],
+    findClosedPorts(mesh, workload, asEnforcing([resolved, ...policies])) ?? [],
   ].flat();
 }
 

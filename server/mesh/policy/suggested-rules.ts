@@ -1,12 +1,6 @@
 /** Finds the rules that a workload lacks: for its own members, for the calls that it accepted, and for its published ports. */
-import {
-  anySegment,
-  plaintextCaller,
-  ruleAllows,
-  selectPolicies,
-  type Access,
-  type ResolvedRule,
-} from '../../../mesh/policy/decision.ts';
+import { anyPort, asEnforcing } from '../../../mesh/policy/access.ts';
+import { anySegment, plaintextCaller, type Access } from '../../../mesh/policy/decision.ts';
 import { networkContains } from '../../../mesh/policy/networks.ts';
 import type { PolicyCaller } from '../../../mesh/policy/resource.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
@@ -16,10 +10,8 @@ import type { Connection } from '../report/connection-log.ts';
 import type { ObservedWorkload } from './observed-workloads.ts';
 import type { Policy } from './resolve-policy.ts';
 import { flowText, requestRuleOf, type RuleDraft } from './policy-text.ts';
-import { accessOf, callerOf, decidingPolicies } from './verdict.ts';
+import { accessOf, callerOf, accessTo } from './verdict.ts';
 import { kindOf } from './workload-selector.ts';
-
-type Mesh = Pick<MeshView, 'objects' | 'callers'>;
 
 interface RuleContext {
   readonly namespace: string;
@@ -30,17 +22,21 @@ interface RuleContext {
 }
 
 export function suggestRules(
-  mesh: Mesh,
+  mesh: MeshView,
   workload: ObservedWorkload,
   context: RuleContext,
 ): { rules: RuleDraft[]; warnings: string[] } {
   const { namespace, policies } = context;
-  const { pods, labels, httpPorts } = workload;
-  /** Returns true if every pod of the workload has a rule that passes the test, in a policy that decides for it. */
-  const hasRule = (test: (rule: ResolvedRule) => boolean) =>
-    labels.every((one) => decidingPolicies(policies, one).some(({ rules }) => rules.some(test)));
-  const allows = (access: Access) =>
-    hasRule((rule) => ruleAllows(rule, { ...access, isHttpPort: httpPorts.includes(access.port) }));
+  const { pods } = workload;
+  const now = workload.members.map((pod) => accessTo(mesh, pod, policies));
+  const enforced = workload.members.map((pod, at) =>
+    accessTo(mesh, pod, asEnforcing(now[at]?.policies ?? [])),
+  );
+  // Another rule would not settle an unknown call, so that gets a warning.
+  const needsRule = (call: Access) =>
+    enforced.some(
+      (one) => !['allowed', 'unknown', 'blocked', 'refused'].includes(one.decide(call).outcome),
+    );
 
   const isGroup =
     pods.length > 1 ||
@@ -51,42 +47,39 @@ export function suggestRules(
   const account = isSingle ? undefined : findOwnAccount(mesh, workload, context.workloads);
   const members =
     account === undefined ? [] : mesh.callers.callersOf({ serviceAccount: account }, namespace);
-  const lacksMembers = members.some(
-    (id) =>
-      !mesh.callers.blocked.has(id) &&
-      !hasRule((rule) => !rule.http && rule.ports.length === 0 && rule.callers.includes(id)),
-  );
+  const lacksMembers = members.some((caller) => needsRule({ caller, port: anyPort }));
   const host = context.keepsPublishedPorts ? findHostRule(workload) : undefined;
-  const lacksHost = host?.ports.some(
-    (port) =>
-      !allows({
-        caller: plaintextCaller,
-        address: dockerGateway,
-        port: Number.parseInt(String(port), 10),
-      }),
+  const lacksHost = host?.ports.some((port) =>
+    needsRule({
+      caller: plaintextCaller,
+      address: dockerGateway,
+      port: Number.parseInt(String(port), 10),
+    }),
   );
 
-  const missing = workload.calls.filter((call) => {
-    const caller = callerOf(call);
-    if (members.includes(caller) || mesh.callers.blocked.has(caller)) return false;
-    return !allows(accessOf(call)) && !(host && isFromHost(workload, call));
-  });
+  const missing = workload.calls.filter(
+    (call) =>
+      !members.includes(callerOf(call)) &&
+      needsRule(accessOf(call)) &&
+      !(host && isFromHost(workload, call)),
+  );
   const { plaintext = [], mtls = [] } = Object.groupBy(missing, (call) =>
     callerOf(call) === plaintextCaller ? 'plaintext' : 'mtls',
   );
   // A caller that a rule lets connect lacks only some requests.
   const { requests = [], connections = [] } = Object.groupBy(mtls, (call) =>
-    allows({ ...accessOf(call), request: undefined }) ? 'requests' : 'connections',
+    needsRule({ ...accessOf(call), request: undefined }) ? 'connections' : 'requests',
   );
   const callerFor = (call: Connection) => mesh.callers.callerFor(callerOf(call), namespace);
   const observed = [
     ...connectionRules(connections, callerFor),
     ...requestRules(requests, callerFor),
   ];
-  // Somebody may have removed such a caller on purpose.
-  const isEnforced = labels.some((one) =>
-    selectPolicies(policies, one).some(({ isEnforcing }) => isEnforcing),
+  const undecided = workload.calls.filter((call) =>
+    enforced.some((one) => one.decide(accessOf(call)).outcome === 'unknown'),
   );
+  // Somebody may have removed such a caller on purpose.
+  const isEnforced = now.some((one) => one.isEnforced);
   const note =
     'WARNING: these calls were accepted earlier, and an enforcing policy denies them now.';
 
@@ -101,18 +94,25 @@ export function suggestRules(
       ...(host && lacksHost ? [{ rule: host, note: hostNote }] : []),
       ...plaintextRules(plaintext),
     ],
-    warnings:
-      account === undefined && isGroup && pods.length > 0
+    warnings: [
+      ...new Set(
+        undecided.map(
+          ({ port }) =>
+            `cannot tell whether its rules allow every observed call to port ${port}; see "sigil policy check"`,
+        ),
+      ),
+      ...(account === undefined && isGroup && pods.length > 0
         ? [
             'its pods have no service account of their own, so they may call each other only as observed, and a port that they need rarely is denied. Give them one',
           ]
-        : [],
+        : []),
+    ],
   };
 }
 
 /** Returns the service account of a workload, if no other uses it. Any new pod may get `default`, and a bare pod has no members. */
 function findOwnAccount(
-  { objects }: Mesh,
+  { objects }: MeshView,
   workload: ObservedWorkload,
   all: readonly ObservedWorkload[],
 ): string | undefined {

@@ -1,80 +1,114 @@
-import type { Labels } from '../../../common/kube/kube-object.ts';
-import {
-  anyAddress,
-  plaintextCaller,
-  ruleAllows,
-  selectPolicies,
-  type Access,
-} from '../../../mesh/policy/decision.ts';
-import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
-import { requestOf } from '../../../mesh/connections/requests.ts';
+import { anyPort, PodAccess, type CalledPod } from '../../../mesh/policy/access.ts';
+import { plaintextCaller, type Access } from '../../../mesh/policy/decision.ts';
+import { requestOf, cutMark } from '../../../mesh/connections/requests.ts';
 import type { MeshView } from '../mesh-view.ts';
 import type { Pod } from '../model/facts.ts';
-import { foreignDomainsOf } from '../model/federation.ts';
 import { stableName, namespaceOf } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
+import { blockText } from './blocks.ts';
 import { isDefaultDeny } from './policy-mistakes.ts';
 import { flowText, requestRuleOf } from './policy-text.ts';
 import { policyName } from './policy-set.ts';
 import type { Policy } from './resolve-policy.ts';
-import { findEnforcementGap } from './policy-status.ts';
 
 /** The parts of a cluster's mesh that verdicts depend on. */
 export type JudgedMesh = Pick<
   MeshView,
-  'trustDomain' | 'policies' | 'callers' | 'objects' | 'observations'
+  | 'trustDomain'
+  | 'policies'
+  | 'callers'
+  | 'objects'
+  | 'observations'
+  | 'builder'
+  | 'manifests'
+  | 'clock'
 >;
 
 export interface PolicyVerdict {
   /** `would_deny`: only mode Audit, or a sidecar that cannot enforce, lets the call through. */
-  readonly outcome: 'allowed' | 'would_deny' | 'denied';
+  readonly outcome: 'allowed' | 'would_deny' | 'denied' | 'unknown';
   readonly message: string;
 }
 
-interface Call extends Access {
-  /** The namespace and labels are those of the called pod. */
-  readonly namespace: string;
-  readonly labels: Labels;
+/** A running pod, or what is stored of a workload's last one. */
+export type Called = CalledPod & Pick<Pod, 'key' | 'namespace'>;
+
+/** Returns the access to a pod under these policies; by default under today's. */
+export function accessTo(
+  mesh: JudgedMesh,
+  pod: Called,
+  policies = mesh.policies.of(pod.namespace),
+): PodAccess<Policy> {
+  return new PodAccess(pod, policies, {
+    trustDomain: mesh.trustDomain,
+    blocked: mesh.callers.blocked,
+  });
 }
 
-/** Returns the enforcing policies that select a pod; or, if there are none, those in mode Audit. */
-export function decidingPolicies(policies: readonly Policy[], labels: Labels): Policy[] {
-  const selecting = selectPolicies(policies, labels);
-  const enforcing = selecting.filter(({ isEnforcing }) => isEnforcing);
-  return enforcing.length > 0 ? enforcing : selecting;
+export function findStoredPod(
+  { observations }: Pick<JudgedMesh, 'observations'>,
+  key: string,
+): Called | undefined {
+  const row = observations.find('workload', key);
+  return (
+    row && {
+      key,
+      namespace: namespaceOf(key),
+      labels: row.labels,
+      sidecar: { httpPorts: row.httpPorts },
+    }
+  );
 }
 
-/** Evaluates a call against the policies of the called namespace. Returns undefined if none selects the pod, and the caller is neither foreign nor blocked. */
+/** Puts the decision on a call into words. Returns undefined if neither policies nor blocks play a part in it. */
 export function judgeCall(
-  { callers, trustDomain }: Pick<JudgedMesh, 'callers' | 'trustDomain'>,
-  policies: readonly Policy[],
-  call: Call,
+  mesh: JudgedMesh,
+  pod: Called,
+  call: Access,
+  access = accessTo(mesh, pod),
 ): PolicyVerdict | undefined {
-  const { caller, namespace, labels, port, request } = call;
-  if (callers.blocked.has(caller))
-    return { outcome: 'denied', message: `${caller} is blocked; "sigil unblock" lifts that` };
-  const deciding = decidingPolicies(policies, labels);
-  const enforcing = deciding.filter(({ isEnforcing }) => isEnforcing);
-  if (enforcing.length === 0 && foreignDomainsOf(trustDomain, [caller]).length > 0)
-    return {
-      outcome: 'denied',
-      message:
+  const decision = access.decide(call);
+  const bypass = access.findBypass(call.port);
+  const denied = (message: string): PolicyVerdict =>
+    bypass === undefined
+      ? { outcome: 'denied', message }
+      : {
+          outcome: 'would_deny',
+          message: `not enforced on pod ${pod.key} (${bypass}): ${message}`,
+        };
+  switch (decision.outcome) {
+    case 'open':
+    case 'refused':
+      return undefined;
+    case 'blocked':
+      return denied(blockText(call.caller));
+    case 'foreign':
+      return denied(
         'only an enforcing policy can allow a caller of another trust domain, and none selects the pod',
-    };
-  if (deciding.length === 0) return undefined;
-  for (const policy of deciding) {
-    const index = policy.rules.findIndex((rule) => ruleAllows(rule, call));
-    const rule = policy.rules[index];
-    if (rule === undefined) continue;
-    const limits = [
-      request === undefined && rule.http ? ', for some requests' : '',
-      call.address === anyAddress && !rule.callers.includes(caller)
-        ? ', if the client is in its cidrs'
-        : '',
-    ];
-    const message = `by rules[${index}] of policy ${policyName(policy, namespace)}${limits.join('')}`;
-    return { outcome: 'allowed', message };
+      );
+    case 'denied': {
+      const message = adviceFor(mesh, access.policies, pod.namespace, call);
+      return access.isEnforced ? denied(message) : { outcome: 'would_deny', message };
+    }
+    case 'allowed':
+    case 'unknown': {
+      const { outcome, policy, ruleIndex } = decision;
+      const rule = `rules[${ruleIndex}] of policy ${policyName(policy, pod.namespace)}`;
+      const lacking = call.request?.endsWith(cutMark) ? 'whole path' : "client's address";
+      if (outcome === 'unknown')
+        return { outcome, message: `${rule} may allow it, but the ${lacking} is not known` };
+      const isLimited = call.request === undefined && policy.rules[ruleIndex]?.http;
+      return { outcome, message: `by ${rule}${isLimited ? ', for some requests' : ''}` };
+    }
   }
+}
+
+function adviceFor(
+  { callers }: JudgedMesh,
+  deciding: readonly Policy[],
+  namespace: string,
+  { caller, port, request }: Access,
+): string {
   // A new rule belongs into the workload's own policy, if it has one.
   const named = deciding.every(isDefaultDeny)
     ? deciding
@@ -85,43 +119,14 @@ export function judgeCall(
   const http = request === undefined ? undefined : requestRuleOf(request);
   const rule = flowText({
     from: [callers.callerFor(caller, namespace)],
-    ports: [port],
+    ports: port === anyPort ? undefined : [port],
     http: http && [http],
   });
   const advice =
     caller === plaintextCaller
       ? `make the call mTLS; or, to admit every plaintext client, add ${rule}`
       : `to allow it, add ${rule}`;
-  return {
-    outcome: enforcing.length > 0 ? 'denied' : 'would_deny',
-    message: `no rule of policy ${names} allows it; ${advice}`,
-  };
-}
-
-/** Evaluates a call to a running pod, whose sidecar may not enforce the verdict. */
-export function judgePodCall(
-  mesh: JudgedMesh,
-  pod: Pod,
-  access: Access,
-): PolicyVerdict | undefined {
-  const { namespace, labels, sidecar } = pod;
-  const { port } = access;
-  const isHttpPort = sidecar?.httpPorts.includes(port);
-  const verdict = judgeCall(mesh, mesh.policies.of(namespace), {
-    ...access,
-    namespace,
-    labels,
-    isHttpPort,
-  });
-  const gap = hasPort(sidecar?.excludedPorts ?? [], port)
-    ? `port ${port} bypasses the sidecar`
-    : findEnforcementGap(pod);
-  return verdict?.outcome === 'denied' && gap !== undefined
-    ? {
-        outcome: 'would_deny',
-        message: `not enforced on pod ${pod.key} (${gap}): ${verdict.message}`,
-      }
-    : verdict;
+  return `no rule of policy ${names} allows it; ${advice}`;
 }
 
 /** Evaluates an observed connection against the current policies. Returns undefined if policies played no part in its outcome. */
@@ -129,33 +134,24 @@ export function judgeConnection(
   mesh: JudgedMesh,
   connection: Connection,
 ): PolicyVerdict | undefined {
-  const { to, port, outcome } = connection;
+  const { to, outcome } = connection;
   if (!['mtls', 'plain', 'denied', 'would_deny'].includes(outcome)) return undefined;
-  const access = accessOf(connection);
-  const pod = mesh.objects.pods.get(to.name);
-  if (pod !== undefined) return judgePodCall(mesh, pod, access);
-  const namespace = namespaceOf(to.name);
-  const workload = mesh.observations.find('workload', stableName(to.workload));
-  return (
-    workload &&
-    judgeCall(mesh, mesh.policies.of(namespace), {
-      ...access,
-      namespace,
-      labels: workload.labels,
-      isHttpPort: workload.httpPorts.includes(port),
-    })
-  );
+  const pod = mesh.objects.pods.get(to.name) ?? findStoredPod(mesh, stableName(to.workload));
+  return pod && judgeCall(mesh, pod, accessOf(connection));
 }
 
 export function callerOf({ from }: Connection): string {
   return from.spiffe_id || plaintextCaller;
 }
 
-/** A public address is not recorded. Such a call is taken to come from a rule's networks, unless a sidecar has denied it. */
 export function accessOf(connection: Connection): Access {
-  const { from, port, outcome } = connection;
-  const address = from.address ?? (outcome === 'denied' ? undefined : anyAddress);
-  return { caller: callerOf(connection), address, port, request: requestOf(connection) };
+  const { from, port } = connection;
+  return {
+    caller: callerOf(connection),
+    address: from.address,
+    port,
+    request: requestOf(connection),
+  };
 }
 
 const maxNames = 8;

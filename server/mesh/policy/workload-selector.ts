@@ -43,17 +43,16 @@ export function selectorFor(
     const selector = labelSelectorSchema.parse(podSelector);
     const others = all.filter(
       (other) =>
-        other !== workload && other.labels.some((labels) => matchesLabels(selector, labels)),
+        other !== workload && other.members.some(({ labels }) => matchesLabels(selector, labels)),
     );
     return { podSelector, isGuess, alsoSelected: others.map(({ name }) => name) };
   };
   if (labelSelectorSchema.safeParse(ofOwner).success) return selectionOf(ofOwner as object, false);
 
-  const [first = {}] = workload.labels;
-  const shared = Object.entries(first)
+  const shared = Object.entries(workload.members[0]?.labels ?? {})
     .filter(
       ([key, value]) =>
-        !changingLabel.test(key) && workload.labels.every((one) => one[key] === value),
+        !changingLabel.test(key) && workload.members.every(({ labels }) => labels[key] === value),
     )
     .filter(
       ([key, value]) => labelSelectorSchema.safeParse({ matchLabels: { [key]: value } }).success,

@@ -26,6 +26,10 @@ export interface Connection extends Pick<
 > {
   readonly from: End;
   readonly to: End;
+  /** Of a stored plaintext connection: when it last came from other addresses or networks. The empty one was not kept. */
+  readonly earlierNetworks?: Readonly<Record<string, number>> | undefined;
+  /** Of a stored connection to an HTTP port: the digest of the rules that its requests were judged by. */
+  readonly requestRules?: string | undefined;
 }
 
 /** `mesh.proto` explains the fields. */

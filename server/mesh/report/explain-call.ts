@@ -1,4 +1,5 @@
 import { BlockList } from 'node:net';
+import { anyPort } from '../../../mesh/policy/access.ts';
 import { hasPort, sidecar, type PortRange } from '../../../mesh/sidecar/sidecar.ts';
 import { destinationKey } from '../../../mesh/destinations/table.ts';
 import { findPeers } from '../../../mesh/destinations/directory.ts';
@@ -11,20 +12,25 @@ import { findMissingBundle, foreignDomainsOf, type Federation } from '../model/f
 import type { ObjectsView } from '../model/mesh-objects.ts';
 import { findPlainCause, refusesPlain, type Backend, type Route } from '../model/routes.ts';
 import { maxPorts, overBudgetCause } from '../model/route-budget.ts';
+import { blockHint, blockText } from '../policy/blocks.ts';
 
-type Mesh = Federation & Pick<MeshView, 'objects' | 'builder' | 'socketBalancer'>;
+type Mesh = Federation &
+  Pick<MeshView, 'objects' | 'builder' | 'socketBalancer' | 'callers' | 'observations'>;
 
 interface Verdict {
   readonly outcome: 'mtls' | 'plain' | 'refused' | 'reset';
   readonly message: string;
 }
 
+interface ExplainedRoute extends Verdict {
+  readonly via: string;
+  /** The called address. */
+  readonly address?: string;
+  readonly backends: readonly Backend[];
+}
+
 /** Predicts the outcome of a pod's calls to a Service or pod, for each route. */
-export function explainCall(
-  mesh: Mesh,
-  from: Pod,
-  to: Pod | Service,
-): (Verdict & { readonly via: string })[] {
+export function explainCall(mesh: Mesh, from: Pod, to: Pod | Service): ExplainedRoute[] {
   const services = to.kind === 'service' ? [to] : mesh.objects.servicesOf(to);
   const routes = services
     .flatMap((service) => mesh.builder.routesOf(service))
@@ -34,21 +40,36 @@ export function explainCall(
         : { ...route, backends: route.backends.filter(({ pod }) => pod === to) },
     )
     .filter(({ backends }) => to.kind === 'service' || backends.length > 0);
-  const verdicts = routes.map((route) => ({
+  const verdicts = routes.map((route): ExplainedRoute => ({
+    address: route.address,
+    backends: route.backends.length > 0 ? route.backends : externalBackends(mesh, route),
     via: `Service ${route.service.key} at ${hostAndPort(route.address, route.port)}`,
     ...(findBalancedVerdict(mesh, from, route) ?? verdictOf(mesh, from, route)),
   }));
+  const pods = to.kind === 'pod' ? [to] : mesh.objects.podsOf(to);
+  const anywhere = pods.map((pod) => ({ pod, port: anyPort }));
   if (services.some(({ addresses, ports }) => addresses.length > 0 && ports.length > maxPorts))
     verdicts.push({
       via: 'further ports',
-      outcome: 'plain',
-      message: `only the first ${maxPorts} ports of a Service take mTLS`,
+      backends: anywhere,
+      ...plain(mesh.objects, `only the first ${maxPorts} ports of a Service take mTLS`, anywhere),
     });
   for (const service of services.filter((one) => mesh.builder.isOverBudget(one)))
-    verdicts.push({ via: `Service ${service.key}`, outcome: 'plain', message: overBudgetCause });
+    verdicts.push({
+      via: `Service ${service.key}`,
+      backends: anywhere,
+      ...plain(mesh.objects, overBudgetCause, anywhere),
+    });
   if (to.kind === 'service' && verdicts.length === 0) {
     const message = 'it has no ClusterIP with a TCP port, and no pod with an address';
-    return [{ via: `Service ${to.key}`, outcome: 'plain', message }];
+    return [
+      {
+        via: `Service ${to.key}`,
+        outcome: 'plain',
+        message: message + blockHint(mesh, to.key),
+        backends: [],
+      },
+    ];
   }
   // Ingress controllers and Prometheus call the pods of a Service at their own addresses.
   const backends =
@@ -56,8 +77,9 @@ export function explainCall(
       ? routes.flatMap((route) => readyBackends(route.backends).slice(0, 1))
       : routes.flatMap((route) => route.backends);
   const declared = to.kind === 'pod' ? to.ports.map(({ port }) => ({ pod: to, port })) : [];
-  const direct = new Map<string, Verdict>();
-  for (const backend of [...backends, ...declared]) {
+  const direct = new Map<string, ExplainedRoute>();
+  const isPortless = verdicts.length + declared.length === 0;
+  for (const backend of isPortless ? anywhere : [...backends, ...declared]) {
     const { pod, port } = backend;
     const [address] = pod.addresses;
     if (
@@ -65,23 +87,30 @@ export function explainCall(
       routes.some((route) => route.address === address && route.port === port)
     )
       continue;
-    direct.set(
-      `the own address of pod ${pod.key}, ${hostAndPort(address, port)}`,
-      directVerdict(mesh, from, address, backend),
-    );
+    const via = `the own address of pod ${pod.key}${isPortless ? '' : `, ${hostAndPort(address, port)}`}`;
+    direct.set(via, {
+      via,
+      address,
+      backends: [backend],
+      ...directVerdict(mesh, from, address, backend),
+    });
   }
-  const [address] = to.kind === 'pod' ? to.addresses : [];
-  if (to.kind === 'pod' && address !== undefined && verdicts.length + direct.size === 0)
-    direct.set(
-      `the own address of pod ${to.key}`,
-      directVerdict(mesh, from, address, { pod: to, port: 0 }),
-    );
-  return [...verdicts, ...direct.entries().map(([via, verdict]) => ({ via, ...verdict }))];
+  return [...verdicts, ...direct.values()];
+}
+
+/** A hand-written EndpointSlice chooses the port. Unless the Service's target port matches one, any declared port is possible. */
+function externalBackends({ builder }: Mesh, route: Route): Backend[] {
+  const target = route.service.ports.find(({ port }) => port === route.port)?.target ?? route.port;
+  return builder.workloadsOf(route.service).flatMap((pod) => {
+    const exact = pod.ports.filter(({ port }) => port === target);
+    const ports = (exact.length > 0 ? exact : pod.ports).map(({ port }) => port);
+    return (ports.length > 0 ? ports : [anyPort]).map((port) => ({ pod, port }));
+  });
 }
 
 /** The inputs that determine the outcome of a call to one address and port. */
 type Call = Pick<Route, 'address' | 'port' | 'backends' | 'decision'> & {
-  readonly service: { readonly namespace: string };
+  readonly service: Pick<Service, 'key' | 'namespace'>;
 };
 
 /**
@@ -150,7 +179,7 @@ function verdictOf(mesh: Mesh, from: Pod, call: Call): Verdict {
   const { address, port, decision } = call;
   const backends = readyBackends(call.backends);
   if (backends.length === 0 && decision.kind === 'idle')
-    return { outcome: 'reset', message: decision.reason };
+    return { outcome: 'reset', message: decision.reason + blockHint(mesh, call.service.key) };
   const bypass = findBypassCause(from, call);
   if (bypass !== undefined) return plain(objects, bypass, backends);
   const peerIds = findPeers(mesh.builder.table, from.namespace, address, port);
@@ -161,6 +190,14 @@ function verdictOf(mesh: Mesh, from: Pod, call: Call): Verdict {
   const plaintextCause = backends.map((backend) => findPlainCause(objects, backend)).find(Boolean);
   if (plaintextCause !== undefined)
     return { outcome: 'reset', message: `the caller sends mTLS, but ${plaintextCause}` };
+  const answering =
+    backends.length > 0 ? backends.flatMap(({ pod }) => objects.idsOf(pod)) : peerIds;
+  const blocked = answering.find((id) => mesh.callers.blocked.has(id));
+  if (blocked !== undefined)
+    return {
+      outcome: 'reset',
+      message: `the caller refuses the called identity, and sends no plaintext instead: ${blockText(blocked)}`,
+    };
   const trustFailure = findTrustFailure(mesh, from, peerIds, backends);
   if (trustFailure !== undefined) return { outcome: 'reset', message: trustFailure };
   const withoutIdentity = [

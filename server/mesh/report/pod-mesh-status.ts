@@ -1,9 +1,15 @@
-import { portsText, type MeshMode } from '../../../mesh/sidecar/sidecar.ts';
-import { mergeRanges } from '../../../mesh/webhook/pod-options.ts';
+import { anyPort, PodAccess } from '../../../mesh/policy/access.ts';
+import {
+  portsText,
+  hasPort,
+  type MeshMode,
+  type PortRange,
+} from '../../../mesh/sidecar/sidecar.ts';
 import type { Pod } from '../model/facts.ts';
 import type { ObjectsView } from '../model/mesh-objects.ts';
 import { findMode, isSystemNamespace, meshLabel } from '../../../mesh/webhook/pod-spec.ts';
 import { webhookName } from '../../../mesh/webhook/trust.ts';
+import type { Policy } from '../policy/resolve-policy.ts';
 
 export const meshStatusReasons = [
   'WrongLabel',
@@ -104,10 +110,13 @@ export function wantedMode({ namespaces }: ObjectsView, pod: Pod): MeshMode | un
   return ofNamespace && (findMode(pod.labels) ?? ofNamespace);
 }
 
-/** Describes the ports on which a pod accepts plaintext; empty if there are none. */
-export function plainAccess({ sidecar }: Pod): string {
-  if (sidecar?.mode !== 'strict') return 'all ports';
-  const ports = mergeRanges([...sidecar.plainPorts, ...sidecar.permissivePorts]);
+/** Describes the ports on which a pod accepts plaintext, by its mode and by these policies; empty if there are none. */
+export function plainAccess(pod: Pod, policies: readonly Policy[] = []): string {
+  return describePorts(new PodAccess(pod, policies).plaintextPorts);
+}
+
+export function describePorts(ports: readonly PortRange[]): string {
+  if (hasPort(ports, anyPort)) return 'all ports';
   return ports.length === 0 ? '' : `ports ${portsText(ports)}`;
 }
 

@@ -1,8 +1,8 @@
-import { selectPolicies } from '../../../mesh/policy/decision.ts';
+import { findEnforcementGap, PodAccess } from '../../../mesh/policy/access.ts';
 import type { MeshView } from '../mesh-view.ts';
 import type { Pod } from '../model/facts.ts';
 import { knownConnections } from '../observations/connections.ts';
-import { findEnforcementGap, findOpenStart } from '../policy/policy-status.ts';
+import { findOpenStart } from '../policy/policy-status.ts';
 import { isOutbound } from './connection-log.ts';
 import { plainAccess, unprotectedPorts, wantedMode } from './pod-mesh-status.ts';
 import { policyVersions } from './policy-versions.ts';
@@ -41,10 +41,7 @@ export async function podMessages(mesh: MeshView, namespace: string) {
 }
 
 function findPolicyWarning({ policies, sidecars }: MeshView, pod: Pod): string | undefined {
-  if (
-    !selectPolicies(policies.of(pod.namespace), pod.labels).some(({ isEnforcing }) => isEnforcing)
-  )
-    return undefined;
+  if (!new PodAccess(pod, policies.of(pod.namespace)).isEnforced) return undefined;
   const gap = findEnforcementGap(pod);
   if (gap !== undefined) return `its policies are not enforced: ${gap}`;
   const missing = sidecars.needsProof(pod) ? sidecars.findMissingProof(pod) : undefined;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hasRequestRules, ruleAllows, type RequestRule } from './decision.ts';
+import { hasRequestRules, type RequestRule } from './decision.ts';
+import { ruleAllows } from './rule-match.ts';
 
 const web = 'spiffe://example.test/web';
 const call = { caller: web, port: 80 };
