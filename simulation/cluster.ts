@@ -1,6 +1,7 @@
 import { collections, type Kind } from '../server/cluster/kinds.ts';
 import { Groups } from '../server/cluster/groups.ts';
 import { meshPod, meshService } from '../testkit/mesh/mesh-world.ts';
+import { nameLabel } from '../testkit/mesh/random-policy.ts';
 import { objectOf, putAll, type TestObject } from '../testkit/server/registrar.ts';
 import type { ClusterApi } from './cluster-api.ts';
 import { accounts, idOf, namespaces, plaintext, podAddresses, serviceAddresses } from './names.ts';
@@ -23,6 +24,7 @@ export interface Pod {
 type Departure = 'deleted' | 'terminating' | 'completed';
 
 interface Environment {
+  readonly seed: number;
   readonly operator: Operator;
   readonly timeline: Timeline;
   pick<const T>(items: readonly T[]): T;
@@ -137,7 +139,7 @@ export class Cluster {
   setRegistered(namespace: string, isRegistered: boolean): void {
     const { operator } = this.#world;
     this.#unregistered[isRegistered ? 'delete' : 'add'](namespace);
-    const labels = { 'sigil/register': String(isRegistered) };
+    const labels = { 'sigil/register': String(isRegistered), [nameLabel]: namespace };
     this.#put(objectOf('Namespace', namespace, {}, { labels }));
     for (const [workload, pod] of this.#running) {
       if (pod.namespace !== namespace) continue;

@@ -1,7 +1,12 @@
-import type { StringValue } from '../proto/gen/envoy-config.js';
+import type {
+  Ip,
+  Matcher_MatcherList_Predicate as Predicate,
+  Matcher_OnMatch as OnMatch,
+  StringValue,
+} from '../proto/gen/envoy-config.js';
 import { decodeMessage } from '../testkit/envoy/decode-message.ts';
 import { connections, requests, type Call } from './policies.ts';
-import { parseRbac } from './rbac.ts';
+import { isFrom, parseRbac } from './rbac.ts';
 
 /**
  * The inbound side of a sidecar, with Envoy's rules for filter chains. Every caller keeps a connection open on each port
@@ -24,14 +29,9 @@ export class Inbound {
       bytes,
     );
     const serving = chains.filter(({ filters = [] }) => filters.length > 0).map(({ name }) => name);
-    const longestFirst = Object.entries(matcher?.matcher_tree?.prefix_match_map?.map ?? {}).sort(
-      ([a], [b]) => b.length - a.length,
-    );
     for (const [call, chain] of this.open) if (!serving.includes(chain)) this.open.delete(call);
     this.#accepted.connections = connections.filter((call) => {
-      const [, match] = longestFirst.find(([prefix]) => keyOf(call).startsWith(prefix)) ?? [];
-      const action = match?.action?.typed_config as StringValue | undefined;
-      const chain = action?.value ?? '';
+      const chain = findChain({ matcher }, call) ?? '';
       if (!serving.includes(chain)) return false;
       if (!this.open.has(call)) this.open.set(call, chain);
       return true;
@@ -55,6 +55,29 @@ export class Inbound {
 }
 
 const tcpPeriodic = 2;
+
+/** In a tree, the longest prefix wins. In a list, the first predicate that holds and leads to a chain does. */
+function findChain({ action, matcher }: OnMatch, call: Call): string | undefined {
+  if (action) return (action.typed_config as StringValue).value;
+  const byPrefix = Object.entries(matcher?.matcher_tree?.prefix_match_map?.map ?? {})
+    .filter(([prefix]) => keyOf(call).startsWith(prefix))
+    .sort(([a], [b]) => b.length - a.length)
+    .map(([, next]) => next);
+  const listed = (matcher?.matcher_list?.matchers ?? [])
+    .filter(({ predicate = {} }) => holds(predicate, call))
+    .map((one) => one.on_match);
+  return [...byPrefix, ...listed, matcher?.on_no_match]
+    .map((next) => next && findChain(next, call))
+    .find(Boolean);
+}
+
+function holds({ and_matcher: all, single_predicate: one }: Predicate, call: Call): boolean {
+  if (all?.predicate) return all.predicate.every((each) => holds(each, call));
+  const ports = one?.value_match?.safe_regex?.regex;
+  if (ports !== undefined) return new RegExp(`^(${ports})$`).test(String(call.port));
+  const { cidr_ranges: ranges = [] } = one?.custom_match?.typed_config as Ip;
+  return ranges.some((range) => isFrom(range, call));
+}
 
 /** Returns the filter state by which the listener chooses a chain. */
 function keyOf({ caller, port }: Call): string {

@@ -61,6 +61,16 @@ const searches: Record<string, [kinds: string, seed: number, violation: RegExp]>
   grantIsPrefixOfOtherPort: ['policiesChange', 1, /accepts a connection .* on port 8080/],
   pathPrefixSplitsSegment: ['policiesChange', 1, /accepts \w+ \/ab /],
   deniedConnectionStaysOpen: ['policiesChange', 1, /open, which is denied/],
+  clusterPolicySelectsAllNamespaces: [
+    'policiesChange',
+    1,
+    /which is (denied|allowed)|no policy allowed/,
+  ],
+  callerSelectorMatchesAll: ['policiesChange', 1, /accepts .* of spiffe:/],
+  rangeLosesLastPort: ['policiesChange', 1, /refuses (GET|POST) /],
+  wholePathIsPrefix: ['policiesChange', 1, /accepts \w+ \/a\S/],
+  requestsIgnoreNetworks: ['policiesChange', 1, /accepts (GET|POST) \S+ of 10\./],
+  sharedGrantBeatsBlock: ['policiesChange', 1, /accepts a connection of \S+outsider/],
   sidecarKeepsFirstLabels: ['policiesChange', 1, /which is (denied|allowed)|no policy allowed/],
 };
 

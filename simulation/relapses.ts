@@ -125,6 +125,16 @@ export const relapses: Readonly<Record<string, readonly Edit[]>> = {
   deniedConnectionStaysOpen: [
     ['mesh/policy/grant-chains.ts', 'isCallerDenied || mustClose(chain)', 'isCallerDenied'],
   ],
+  clusterPolicySelectsAllNamespaces: [
+    ['server/mesh/policy/policy-set.ts', 'parsed.namespaceSelector ?? []', '[]'],
+  ],
+  callerSelectorMatchesAll: [
+    ['server/mesh/policy/caller-index.ts', 'requirementsOf(namespaceSelector)', '[]'],
+  ],
+  rangeLosesLastPort: [['mesh/sidecar/request-policy.ts', 'end: last + 1', 'end: last']],
+  wholePathIsPrefix: [['mesh/sidecar/request-policy.ts', '{ exact: path }', '{ prefix: path }']],
+  requestsIgnoreNetworks: [['mesh/sidecar/request-policy.ts', ', isFromNetwork]', ']']],
+  sharedGrantBeatsBlock: [['mesh/sidecar/grants-listener.ts', '(active, blocked)', '(active, [])']],
   sidecarKeepsFirstLabels: [['agent/mesh/sidecar-pod.ts', '(labels = readLabels())', 'labels']],
 };
 

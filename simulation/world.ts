@@ -34,6 +34,7 @@ export class World {
   readonly federatedDomain = new FederatedDomain();
   readonly operator = new Operator(this.scheduler, () => this.pick(this.servers));
   readonly checker: InvariantChecker;
+  readonly seed: number;
   readonly random: (below: number) => number;
   readonly timeline: Timeline;
   readonly network: Network;
@@ -48,6 +49,7 @@ export class World {
   readonly sidecars: readonly Sidecar[];
 
   constructor(seed: number, hasCluster: boolean, print?: (line: string) => void) {
+    this.seed = seed;
     this.random = seededRandom(seed);
     this.timeline = new Timeline(this.scheduler, print);
     this.checker = new InvariantChecker(this);

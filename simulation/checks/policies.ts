@@ -1,5 +1,5 @@
 import type { Cluster } from '../cluster.ts';
-import { plaintext } from '../names.ts';
+import { plaintext, outsider } from '../names.ts';
 import { connections, describeCall, requests, type Call } from '../policies.ts';
 import type { Sidecar } from '../sidecar.ts';
 
@@ -15,6 +15,7 @@ export function findPolicyViolation(
   // An account without a pod may have no entry, and a policy then does not know its SPIFFE ID.
   const running = [
     plaintext,
+    outsider,
     ...cluster.workloads.flatMap(({ node }) => cluster.identitiesOn(node)),
   ];
   const { accepted, open } = inbound;

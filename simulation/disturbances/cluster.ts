@@ -1,8 +1,9 @@
+import { meshService } from '../../common/rpc/services/server-mesh.ts';
 import { meshPoliciesPath } from '../../mesh/policy/resource.ts';
 import { collections } from '../../server/cluster/kinds.ts';
 import { findPolicyViolation } from '../checks/policies.ts';
 import type { Cluster, Pod } from '../cluster.ts';
-import { namespaces, plaintext } from '../names.ts';
+import { namespaces, plaintext, outsider } from '../names.ts';
 import { minuteMs } from '../time.ts';
 import type { World } from '../world.ts';
 import { degradation, type Disturbance } from './disturbance.ts';
@@ -108,12 +109,24 @@ function changeAccess(world: World, cluster: Cluster): void {
 
 /** New calls and open connections must follow each change within the two seconds of docs/mesh-policy.md. */
 async function requirePromptEnforcement(world: World, cluster: Cluster): Promise<void> {
-  for (let left = 4; left > 0; left--) {
-    changeAccess(world, cluster);
-    await world.scheduler.advance(2_000);
+  const checkAfter = async (seconds: number, event: string) => {
+    await world.scheduler.advance(seconds * 1_000);
     for (const sidecar of world.sidecars) {
       const violation = findPolicyViolation(cluster, sidecar);
-      if (violation !== undefined) world.timeline.violate(`2 s after a change, ${violation}`);
+      if (violation !== undefined)
+        world.timeline.violate(`${seconds} s after ${event}, ${violation}`);
+    }
+  };
+  for (const isBlocked of [true, false]) {
+    world.timeline.record(`${outsider} is ${isBlocked ? 'blocked' : 'unblocked'}`);
+    const method = isBlocked ? meshService.BlockIdentity : meshService.UnblockIdentity;
+    await world.operator.call(method, { spiffe_id: outsider }, world.servers[0]);
+    cluster.policies.blocked[isBlocked ? 'add' : 'delete'](outsider);
+    // The other servers read it from the database, which the command waits for.
+    await checkAfter(10, 'a change of the blocks');
+    for (let left = 2; left > 0; left--) {
+      changeAccess(world, cluster);
+      await checkAfter(2, 'a change');
     }
   }
 }
