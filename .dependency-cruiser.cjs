@@ -133,7 +133,7 @@ module.exports = {
     {
       name: 'only-pod-access-matches-rules',
       severity: 'error',
-      from: { pathNot: [test, '^mesh/policy/(access|grants)\\.ts$'] },
+      from: { pathNot: [test, '^mesh/(access/pod-access|policy/grants)\\.ts$'] },
       to: { path: '^mesh/policy/rule-match\\.ts$' },
     },
     {

@@ -1,4 +1,4 @@
-/** The form to which the server resolves each MeshPolicy. `access.ts` decides calls by it. */
+/** The form to which the server resolves each MeshPolicy. `PodAccess` decides calls by it. */
 import type { Labels } from '../../common/kube/kube-object.ts';
 import { matchesRequirements, type LabelRequirement } from '../../common/kube/label-selector.ts';
 

@@ -1,4 +1,4 @@
-/** Matches one rule, as Envoy does. Reports ask `access.ts` instead, which also knows the pod. */
+/** Matches one rule, as Envoy does. Reports ask `PodAccess` instead, which also knows the pod. */
 import { cutMark } from '../connections/requests.ts';
 import {
   anySegment,

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { KubeObject, Labels } from '../../common/kube/kube-object.ts';
+import { intersectRanges, mergeRanges } from '../sidecar/port-ranges.ts';
 import { hasPort, portsText, sidecar, type MeshMode, type PortRange } from '../sidecar/sidecar.ts';
 import {
   findConflict,
@@ -30,14 +31,7 @@ import { ProbeRewriter } from './probe-rewriter.ts';
 import { sidecarResources, type ResourceRules } from './sidecar-resources.ts';
 import { sidecarArguments } from '../sidecar/sidecar-bootstrap.ts';
 import { mayRunOn, type OldNode } from './old-nodes.ts';
-import {
-  cniAnnotationOf,
-  cniAnnotations,
-  intersectRanges,
-  mergeRanges,
-  readPodOptions,
-  type PodOptions,
-} from './pod-options.ts';
+import { cniAnnotationOf, cniAnnotations, readPodOptions, type PodOptions } from './pod-options.ts';
 
 export interface InjectionSettings {
   readonly version: string;

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Labels } from '../../common/kube/kube-object.ts';
+import { mergeRanges } from '../sidecar/port-ranges.ts';
 import { sidecar, type PortRange } from '../sidecar/sidecar.ts';
 import { meshLabel, scopeAnnotation, scopePattern } from './pod-spec.ts';
 
@@ -225,25 +226,3 @@ const units: Readonly<Record<string, number>> = {
   Gi: 2 ** 30,
   Ti: 2 ** 40,
 };
-
-/** Sorts ranges, and merges those that overlap. */
-export function mergeRanges(ranges: readonly PortRange[]): PortRange[] {
-  const merged: [number, number][] = [];
-  for (const [first, last] of ranges.toSorted(([a], [b]) => a - b)) {
-    const before = merged.at(-1);
-    if (before !== undefined && first <= before[1]) before[1] = Math.max(before[1], last);
-    else merged.push([first, last]);
-  }
-  return merged;
-}
-
-export function intersectRanges(
-  some: readonly PortRange[],
-  others: readonly PortRange[],
-): PortRange[] {
-  return some
-    .flatMap(([first, last]) =>
-      others.map(([from, to]): PortRange => [Math.max(first, from), Math.min(last, to)]),
-    )
-    .filter(([first, last]) => first <= last);
-}

@@ -18,7 +18,7 @@ import {
   type Table,
   type TableAge,
 } from '../destinations/table.ts';
-import { PodAccess } from '../policy/access.ts';
+import { PodAccess } from '../access/pod-access.ts';
 import { selectPolicies, type ResolvedPolicy } from '../policy/decision.ts';
 import { digestOfBlocks, digestOfPolicies } from '../policy/digest.ts';
 import {

@@ -1,4 +1,4 @@
-import { PodAccess } from '../../../mesh/policy/access.ts';
+import { PodAccess } from '../../../mesh/access/pod-access.ts';
 import { plaintextCaller, type ResolvedPolicy } from '../../../mesh/policy/decision.ts';
 import { hasPort, sidecar as sidecarFacts, type PortRange } from '../../../mesh/sidecar/sidecar.ts';
 import type { SidecarRecord } from '../../../mesh/webhook/pod-spec.ts';

@@ -1,5 +1,5 @@
 /** Finds the observed calls that a change of policies would break, and those of which it cannot tell. */
-import type { PodAccess } from '../../../mesh/policy/access.ts';
+import type { PodAccess } from '../../../mesh/access/pod-access.ts';
 import { selectPolicies } from '../../../mesh/policy/decision.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
 import type { Route } from '../model/routes.ts';

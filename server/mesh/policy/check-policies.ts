@@ -1,4 +1,4 @@
-import { asEnforcing } from '../../../mesh/policy/access.ts';
+import { asEnforcing } from '../../../mesh/access/pod-access.ts';
 import { hasRequestRules, selectPolicies } from '../../../mesh/policy/decision.ts';
 import { checkCalls, type CallCheck } from './check-calls.ts';
 import { findClosedPorts, observedWorkloads, type ObservedWorkload } from './observed-workloads.ts';

@@ -1,4 +1,4 @@
-import { findEnforcementGap } from '../../../mesh/policy/access.ts';
+import { findEnforcementGap } from '../../../mesh/access/pod-access.ts';
 import type { MeshView } from '../mesh-view.ts';
 import { describeFindings, findingsOf } from './pod-findings.ts';
 import { statusIn } from './policy-status.ts';

@@ -1,4 +1,4 @@
-import { anyPort } from '../../../mesh/policy/access.ts';
+import { anyPort } from '../../../mesh/access/pod-access.ts';
 import { plaintextCaller, type Access } from '../../../mesh/policy/decision.ts';
 import type { MeshView } from '../mesh-view.ts';
 import type { Pod, Service } from '../model/facts.ts';

@@ -1,4 +1,4 @@
-import { PodAccess } from '../../../mesh/policy/access.ts';
+import { PodAccess } from '../../../mesh/access/pod-access.ts';
 import type { ResolvedPolicy } from '../../../mesh/policy/decision.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
 import type { MeshView } from '../mesh-view.ts';

@@ -1,5 +1,5 @@
 import { matchesRequirements } from '../../../common/kube/label-selector.ts';
-import { findEnforcementGap, PodAccess } from '../../../mesh/policy/access.ts';
+import { findEnforcementGap, PodAccess } from '../../../mesh/access/pod-access.ts';
 import { plaintextCaller, spansOf, isInAny, type PortSpan } from '../../../mesh/policy/decision.ts';
 import { portsText, hasPort } from '../../../mesh/sidecar/sidecar.ts';
 import type { MeshView } from '../mesh-view.ts';

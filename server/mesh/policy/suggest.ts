@@ -3,7 +3,7 @@
  * existing policy with its mode and rules, and only adds.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { asEnforcing } from '../../../mesh/policy/access.ts';
+import { asEnforcing } from '../../../mesh/access/pod-access.ts';
 import { selectPolicies } from '../../../mesh/policy/decision.ts';
 import { readPolicy } from '../../../mesh/policy/resource.ts';
 import { meshLabel } from '../../../mesh/webhook/pod-spec.ts';

@@ -1,5 +1,5 @@
 /** Finds the rules that a workload lacks: for its own members, for the calls that it accepted, and for its published ports. */
-import { anyPort, asEnforcing } from '../../../mesh/policy/access.ts';
+import { anyPort, asEnforcing } from '../../../mesh/access/pod-access.ts';
 import { anySegment, plaintextCaller, type Access } from '../../../mesh/policy/decision.ts';
 import { networkContains } from '../../../mesh/policy/networks.ts';
 import type { PolicyCaller } from '../../../mesh/policy/resource.ts';

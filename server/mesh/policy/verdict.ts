@@ -1,4 +1,4 @@
-import { anyPort, PodAccess, type CalledPod } from '../../../mesh/policy/access.ts';
+import { anyPort, PodAccess, type CalledPod } from '../../../mesh/access/pod-access.ts';
 import { plaintextCaller, type Access } from '../../../mesh/policy/decision.ts';
 import { requestOf, cutMark } from '../../../mesh/connections/requests.ts';
 import type { MeshView } from '../mesh-view.ts';

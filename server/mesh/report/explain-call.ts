@@ -1,5 +1,5 @@
 import { BlockList } from 'node:net';
-import { anyPort } from '../../../mesh/policy/access.ts';
+import { anyPort } from '../../../mesh/access/pod-access.ts';
 import { hasPort, sidecar, type PortRange } from '../../../mesh/sidecar/sidecar.ts';
 import { destinationKey } from '../../../mesh/destinations/table.ts';
 import { findPeers } from '../../../mesh/destinations/directory.ts';

@@ -1,4 +1,4 @@
-import { anyPort, PodAccess } from '../../../mesh/policy/access.ts';
+import { anyPort, PodAccess } from '../../../mesh/access/pod-access.ts';
 import {
   portsText,
   hasPort,

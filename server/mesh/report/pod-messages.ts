@@ -1,4 +1,4 @@
-import { findEnforcementGap, PodAccess } from '../../../mesh/policy/access.ts';
+import { findEnforcementGap, PodAccess } from '../../../mesh/access/pod-access.ts';
 import type { MeshView } from '../mesh-view.ts';
 import type { Pod } from '../model/facts.ts';
 import { knownConnections } from '../observations/connections.ts';

@@ -4,7 +4,7 @@
  */
 import type { Labels } from '../../common/kube/kube-object.ts';
 import { hasPort, type PortRange } from '../sidecar/sidecar.ts';
-import { intersectRanges, mergeRanges } from '../webhook/pod-options.ts';
+import { intersectRanges, mergeRanges } from '../sidecar/port-ranges.ts';
 import type { SidecarRecord } from '../webhook/pod-spec.ts';
 import {
   plaintextCaller,
@@ -14,8 +14,8 @@ import {
   type RequestRule,
   type ResolvedPolicy,
   type ResolvedRule,
-} from './decision.ts';
-import { allowsCaller, coversRequests, ruleAllows } from './rule-match.ts';
+} from '../policy/decision.ts';
+import { allowsCaller, coversRequests, ruleAllows } from '../policy/rule-match.ts';
 
 export interface CalledPod {
   readonly labels: Labels;
