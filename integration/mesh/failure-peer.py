@@ -139,13 +139,19 @@ def transfers(host, port, direction, count):
         return ",".join(set(pool.map(transfer, range(int(count)))))
 
 
-def watched_call(host, port):
-    """Sends a word. Returns how the call ended, and whether a packet with that word passed the pod's network interface."""
+def watched_call(host, port, pause=""):
+    """Sends a word. Returns how the call ended, and whether a packet with that word passed the pod's network interface.
+
+    With `pause`, it waits for a line of input before it sends.
+    """
     ETH_P_ALL = 3
     capture = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK)
     capture.bind(("eth0", ETH_P_ALL))
     try:
-        ending = "answered" if ask(socket.create_connection((host, int(port)), 60)) == "hello" else "failed"
+        connection = socket.create_connection((host, int(port)), 60)
+        if pause:
+            sys.stdin.readline()
+        ending = "answered" if ask(connection) == "hello" else "failed"
     except ConnectionResetError:
         ending = "failed"
     try:

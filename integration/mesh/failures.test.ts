@@ -151,17 +151,17 @@ test('the send buffers of both sidecars start large, and still grow', async () =
   for (const call of [idle, wide]) call.stop();
 });
 
-test("the kernel's reset for a sidecar's closed connection reaches the server", async () => {
-  const [client, { pod }] = [await addPod('strict'), await addServer('none')];
-  // Without TIME_WAIT, as after tcp_tw_reuse, no socket is left to answer the repeated FIN.
-  client.shell('echo 0 >/proc/sys/net/ipv4/tcp_max_tw_buckets');
+test("the kernel's ACK for a sidecar's closed connection reaches the server", async () => {
+  const { pod } = await addServer('none');
+  // The server repeats its FIN, which the caller's kernel answers from TIME_WAIT.
   pod.shell(`nft 'table inet lose {
-    chain o { type filter hook output priority 0; tcp flags & fin == fin ct mark set 1; }
-    chain i { type filter hook input priority 0; ct mark 1 tcp flags == ack drop; ct mark 1 tcp flags == rst counter; }; }'`);
-  for (const family of families)
-    assert.equal(await run(client, 'crowd', pod[family], 7000, 1), 'hello');
-  await eventually('both connections end', () => when(pod.shell('ss -Htn') === ''));
-  assert.match(pod.shell('nft list table inet lose'), /packets [2-9]/);
+    chain o { type filter hook output priority 0; tcp flags & fin == fin ct mark set 1 counter; }
+    chain i { type filter hook input priority 0; ct mark 1 tcp flags == ack counter drop; }; }'`);
+  const count = (chain: string) =>
+    Number(/packets (\d+)/.exec(pod.shell(`nft list chain inet lose ${chain}`))?.[1]);
+  assert.equal(await run(web, 'crowd', pod.address, 7000, 1), 'hello');
+  await eventually('the server has sent five FINs', () => when(count('o') >= 5));
+  assert.ok(count('i') > 1);
 });
 
 suite('over time', { concurrency: true }, () => {

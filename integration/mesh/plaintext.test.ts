@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { markedKey, scopeKey } from '../../mesh/destinations/table.ts';
 import { idOf, podRowOf, rowOf } from '../../testkit/mesh/mesh.ts';
+import { eventually, when } from '../harness/poll.ts';
 import { run, start } from './failure-peer.ts';
 import { shell, type LabPod } from './lab-network.ts';
 import { Lab } from './lab.ts';
@@ -150,6 +151,18 @@ test('sigil/plaintext-networks affects neither mTLS, nor calls within the pod, n
     assert.equal(await call(limited, host), 'answered, hidden');
   for (const host of [limited.address, limited.address6])
     assert.equal(await call(outside, host), 'answered, readable');
+});
+
+test("sigil/plaintext-networks holds after conntrack has forgotten the sidecar's connection", async () => {
+  const pod = await addMeshed('forgetful', { annotations: { 'sigil/plaintext-networks': 'none' } });
+  // The application's connection to the sidecar has a keepalive every 2 s, and so stays.
+  pod.shell('echo 4 >/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_established');
+  const paused = start(pod, 'watched_call', outside.address, 80, 'pause');
+  const isTracked = () => pod.shell('cat /proc/net/nf_conntrack').includes('zone-orig=1337');
+  await eventually('the sidecar connects', () => when(isTracked()));
+  await eventually('conntrack forgets that', () => when(!isTracked()));
+  paused.proceed();
+  assert.equal(await paused.next(), 'failed, hidden');
 });
 
 test('only sigil/plaintext-networks keeps plaintext from a TCP proxy in front of a strict port', async () => {
