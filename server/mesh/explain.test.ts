@@ -236,6 +236,22 @@ test('mesh explain gives the reason why a call is mTLS, plaintext, refused or re
     await assertExplains('shop/web-1', 'shop/nope', /to: no running pod or workload is named/);
   }));
 
+test("mesh explain predicts a reset for plaintext outside the caller's sigil/plaintext-networks", (t) =>
+  withShop(t, async ({ after, run }) => {
+    await after(
+      meshService('shop/old', '10.96.0.6'),
+      meshPod('shop/old-1', { address: '10.0.0.3', mode: 'none' }),
+      meshPod('shop/careful-1', { annotations: { 'sigil/plaintext-networks': '10.96.0.6/32' } }),
+    );
+    const explain = async (to: string) =>
+      (await run(`mesh explain $SOCKET -from shop/careful-1 -to shop/${to}`)).out;
+    assert.match(
+      await explain('old'),
+      /:80\n {2}plain: [^]*own address.*\n {2}reset: .*plaintext-networks.*has no sidecar/,
+    );
+    assert.doesNotMatch(await explain('orders'), /reset/);
+  }));
+
 test("mesh explain gives the reason why calls to a Service's pod addresses are refused", (t) =>
   withShop(t, async ({ after, run }) => {
     await after(

@@ -181,11 +181,13 @@ function verdictOf(mesh: Mesh, from: Pod, call: Call): Verdict {
   if (backends.length === 0 && decision.kind === 'idle')
     return { outcome: 'reset', message: decision.reason + blockHint(mesh, call.service.key) };
   const bypass = findBypassCause(from, call);
-  if (bypass !== undefined) return plain(objects, bypass, backends);
+  const unencrypted = (cause: string) =>
+    limitPlaintext(from, call, plain(objects, cause, backends));
+  if (bypass !== undefined) return unencrypted(bypass);
   const peerIds = findPeers(mesh.builder.table, from.namespace, address, port);
   if (peerIds === undefined) {
     const limited = `${scopeAnnotation} of namespace ${from.namespace} does not name ${call.service.namespace}`;
-    return plain(objects, decision.kind === 'mtls' ? limited : decision.reason, backends);
+    return unencrypted(decision.kind === 'mtls' ? limited : decision.reason);
   }
   const plaintextCause = backends.map((backend) => findPlainCause(objects, backend)).find(Boolean);
   if (plaintextCause !== undefined)
@@ -213,6 +215,21 @@ function verdictOf(mesh: Mesh, from: Pod, call: Call): Verdict {
   return {
     outcome: 'mtls',
     message: `${objects.idsOf(from).join(' or ')} accepts only ${peerIds.join(', ')}`,
+  };
+}
+
+/** Applies the caller's `sigil/plaintext-networks`. Must match `mesh/cni/sigil-redirect`. */
+function limitPlaintext(from: Pod, { address, port }: Call, verdict: Verdict): Verdict {
+  const networks = from.sidecar?.plaintextNetworks;
+  if (networks === undefined || verdict.outcome !== 'plain') return verdict;
+  const isExempt =
+    port === 53 ||
+    (from.networks !== undefined && port === sshPort) ||
+    from.addresses.includes(address);
+  if (isExempt || isInNetworks(address, networks)) return verdict;
+  return {
+    outcome: 'reset',
+    message: `the address is not in the caller's sigil/plaintext-networks, so only the application's own TLS passes: ${verdict.message}`,
   };
 }
 
