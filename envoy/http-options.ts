@@ -52,8 +52,8 @@ export const internalListeners = extension('bootstrap.internal_listener', 'Inter
 });
 
 const windows: Http2ProtocolOptions = {
-  // A paused stream holds about twice this. The default is 16 MiB.
-  initial_stream_window_size: 512 * 1024,
+  // A paused stream holds two to four times this. The default is 16 MiB.
+  initial_stream_window_size: 384 * 1024,
   // Paused streams must not use it up, or they stall all others. The default is 24 MiB.
   initial_connection_window_size: unlimited,
 };

@@ -80,8 +80,10 @@ const loads = [
   ['200 slow uploads', node, 'slowWriter', [200], { 200: 200 }],
   ['3,000 open streams', node, 'watches', [3_000], { 200: 3_000 }],
   ['500 calls of grpc-js to grpc-js with 10 streams', node, 'grpc', [9002, 500], { OK: 500 }],
+  ['500 calls of the C core to grpc-js with 10 streams', python, 'grpc', [9002, 500], { OK: 500 }],
+  // With a lower limit it resets streams without REFUSED_STREAM, so they cannot be repeated; see docs/mesh-http.md.
   [
-    '500 calls of the C core to the C core with 10 streams',
+    '500 calls of the C core to the C core with 100 streams',
     python,
     'grpc',
     [9003, 500],

@@ -9,7 +9,7 @@ import grpc
 
 SERVERS = {
     # With its overload protection, this server fails such a burst without the mesh too.
-    9003: [("grpc.max_concurrent_streams", 10), ("grpc.http.overload_protection", 0)],
+    9003: [("grpc.max_concurrent_streams", 100), ("grpc.http.overload_protection", 0)],
     9004: [("grpc.max_connection_age_ms", 500)],
     9005: [("grpc.max_connection_idle_ms", 400)],
 }

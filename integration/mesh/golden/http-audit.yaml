@@ -42,7 +42,7 @@ bootstrap:
             max_request_headers_kb: 128
             request_headers_timeout: 10s
             http_protocol_options: = strict/outbound/pooled#2/http_connection_manager/http_protocol_options
-            http2_protocol_options: {initial_stream_window_size: 524288, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
+            http2_protocol_options: {initial_stream_window_size: 393216, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
             stream_flush_timeout: 2592000s
             delayed_close_timeout: 1s
             generate_request_id: false

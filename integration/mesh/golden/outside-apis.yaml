@@ -27,7 +27,7 @@ bootstrap:
             max_request_headers_kb: 128
             request_headers_timeout: 10s
             http_protocol_options: {accept_http_10: true, default_host_for_http_10: localhost, ignore_http_11_upgrade: [{prefix: TLS/}]}
-            http2_protocol_options: {initial_stream_window_size: 524288, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
+            http2_protocol_options: {initial_stream_window_size: 393216, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
             generate_request_id: false
             server_header_transformation: PASS_THROUGH
             scheme_header_transformation: {match_upstream: true}
@@ -116,7 +116,7 @@ bootstrap:
             max_request_headers_kb: 128
             request_headers_timeout: 10s
             http_protocol_options: {accept_http_10: true, default_host_for_http_10: localhost, ignore_http_11_upgrade: [{prefix: TLS/}]}
-            http2_protocol_options: {initial_stream_window_size: 524288, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
+            http2_protocol_options: {initial_stream_window_size: 393216, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
             generate_request_id: false
             server_header_transformation: PASS_THROUGH
             scheme_header_transformation: {match_upstream: true}
@@ -203,7 +203,7 @@ bootstrap:
       typed_extension_protocol_options:
         envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
           "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
-          auto_config: {http2_protocol_options: {initial_stream_window_size: 524288, initial_connection_window_size: 2147483647, max_concurrent_streams: 100}}
+          auto_config: {http2_protocol_options: {initial_stream_window_size: 393216, initial_connection_window_size: 2147483647, max_concurrent_streams: 100}}
       transport_socket:
         name: envoy.transport_sockets.tls
         typed_config:

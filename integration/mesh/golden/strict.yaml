@@ -242,7 +242,7 @@ bootstrap:
               accept_http_10: true
               default_host_for_http_10: localhost
               ignore_http_11_upgrade: [{prefix: TLS/}]
-            http2_protocol_options: {initial_stream_window_size: 524288, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
+            http2_protocol_options: {initial_stream_window_size: 393216, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
             stream_flush_timeout: 2592000s
             delayed_close_timeout: 1s
             generate_request_id: false
@@ -384,7 +384,7 @@ bootstrap:
           "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
           use_downstream_protocol_config:
             http_protocol_options: {enable_trailers: true, allow_custom_methods: true, header_key_format: = strict/outbound/pooled#2/http_connection_manager/header_key_format}
-            http2_protocol_options: {initial_stream_window_size: 524288, initial_connection_window_size: 2147483647, max_concurrent_streams: 100}
+            http2_protocol_options: {initial_stream_window_size: 393216, initial_connection_window_size: 2147483647, max_concurrent_streams: 100}
           common_http_protocol_options: {max_headers_count: 1000, max_response_headers_kb: 1024}
       connection_pool_per_downstream_connection: true
       transport_socket:
@@ -561,7 +561,7 @@ served:
       upstream_connection_options: {tcp_keepalive: {keepalive_probes: 30, keepalive_time: 15, keepalive_interval: 5}}
   - name: 10.96.0.2:80/pool
     version: nu9bxaTB921J7Qny
-    sha256: 2be573fcd421d065
+    sha256: 4d587898d360b6b5
     resource:
       name: 10.96.0.2:80/pool
       type: STATIC
@@ -581,7 +581,7 @@ served:
           "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
           use_downstream_protocol_config:
             http_protocol_options: = strict/grants/http_protocol_options
-            http2_protocol_options: {initial_stream_window_size: 524288, initial_connection_window_size: 2147483647, max_concurrent_streams: 20}
+            http2_protocol_options: {initial_stream_window_size: 393216, initial_connection_window_size: 2147483647, max_concurrent_streams: 20}
           common_http_protocol_options: {max_headers_count: 1000, max_response_headers_kb: 1024, max_requests_per_connection: 100, max_connection_duration: 30s, idle_timeout: 1s}
   - name: 10.244.0.3:80/0
     version: nu9bxaTB921J7Qny
