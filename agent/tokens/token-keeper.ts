@@ -28,8 +28,8 @@ export class TokenKeeper {
   /** When the next attempt starts, by the wall clock; Infinity during one. */
   #dueMs = Infinity;
   #attemptedMs = 0;
-  /** Set by `renew`, until the next attempt starts. */
-  #isOutdated = false;
+  /** Counts the calls of `renew`. One during an attempt outdates its result. */
+  #demands = 0;
   #cancel = () => {};
   #hasEnded = false;
   readonly #startedMs: number;
@@ -47,7 +47,7 @@ export class TokenKeeper {
 
   /** Renews the token now, or after the attempt that is under way. A failing endpoint keeps its backoff. */
   renew(): void {
-    this.#isOutdated = true;
+    this.#demands++;
     this.#renewAt(0);
   }
 
@@ -64,12 +64,13 @@ export class TokenKeeper {
 
   async #attempt(): Promise<void> {
     const { clock, fetch } = this.#options;
-    [this.#dueMs, this.#attemptedMs, this.#isOutdated] = [Infinity, clock.now(), false];
+    [this.#dueMs, this.#attemptedMs] = [Infinity, clock.now()];
+    const demands = this.#demands;
     try {
       const { token, expiresAtMs } = await fetch();
       if (expiresAtMs <= clock.now()) throw new Error('the new token has already expired');
       this.#backoff.reset();
-      const waitMs = this.#isOutdated ? 0 : (expiresAtMs - clock.now()) / 2;
+      const waitMs = this.#demands > demands ? 0 : (expiresAtMs - clock.now()) / 2;
       this.#dueMs = clock.now() + Math.max(minWaitMs, waitMs);
       this.#set({ token: { value: new Secret(token), id: randomUUID(), expiresAtMs }, error: '' });
     } catch (error) {

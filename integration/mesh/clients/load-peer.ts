@@ -100,7 +100,7 @@ const loads: Record<string, (...numbers: number[]) => Promise<unknown>> = {
       for (const upload of uploads) upload.write('.');
       await text(post(session, '/').end());
     }
-    return atOnce(streams, () => statusOf(uploads.pop()!.end()));
+    return atOnce(streams, () => Promise.all(uploads.splice(-1).map((one) => statusOf(one.end()))));
   },
   async burst(calls) {
     const session = await openSession(9001);
