@@ -1,24 +1,29 @@
-import { EventEmitter } from 'node:events';
-import { Agent, type RequestOptions } from 'node:https';
-import { isIP, type Socket } from 'node:net';
+import { Agent, type AgentOptions, type RequestOptions } from 'node:https';
+import type { Socket } from 'node:net';
 import { env as ownEnvironment } from 'node:process';
-import { unescape } from 'node:querystring';
 import type { Duplex } from 'node:stream';
-import { connect, createSecureContext, type ConnectionOptions, type SecureContext } from 'node:tls';
+import { connect, type ConnectionOptions } from 'node:tls';
 import { systemClock } from '../clock/clock.ts';
-import { messageOf, SpiffeError } from '../errors/spiffe-error.ts';
-import { bareHost, hostAndPort } from '../text/host-port.ts';
-import { systemRoots } from '../x509/system-roots.ts';
+import { SpiffeError } from '../errors/spiffe-error.ts';
+import { hostAndPort } from '../text/host-port.ts';
+import { reasonOf } from './https-request.ts';
+import { connectWithProxyFallback, findValidProxy } from './proxy-fallback.ts';
 import { findProxy } from './proxy-rule.ts';
+import { hostContext, tunnel } from './proxy-tunnel.ts';
+
+/** Whether a connection to which `HTTPS_PROXY` applies always uses it. docs/configuration.md lists each client's choice. */
+type Route = 'proxy' | 'direct first';
 
 /**
- * The HTTPS agent for cloud APIs and registries. Uses the host's CAs and the proxy from the
- * environment. Node's own `proxyEnv` is not used because it interprets `NO_PROXY` differently from
- * SPIRE and proxies loopback.
+ * The HTTPS agent of our outgoing clients. It chooses the route, and trusts the host's CAs unless `ca` is set. Node's own
+ * `proxyEnv` is not used because it interprets `NO_PROXY` differently from SPIRE and proxies loopback.
  */
 export class OutwardAgent extends Agent {
-  constructor(maxSockets = Infinity) {
-    super({ keepAlive: true, timeout: idleMs, maxSockets });
+  readonly #route: Route;
+
+  constructor(options: AgentOptions = {}, route: Route = 'proxy') {
+    super({ keepAlive: true, timeout: idleMs, ...options });
+    this.#route = route;
   }
 
   override createConnection(
@@ -27,75 +32,33 @@ export class OutwardAgent extends Agent {
   ): Duplex | undefined {
     const [host, port] = [options.host ?? '', Number(options.port)];
     const secure = (socket?: Socket) =>
-      connect({ ...(options as ConnectionOptions), secureContext: hostContext(), socket });
-    const proxy = findProxy(ownEnvironment, host, port);
+      connect({
+        ...(options as ConnectionOptions),
+        ...(options.ca === undefined && { secureContext: hostContext() }),
+        socket,
+      });
+    const url = new URL(`https://${hostAndPort(host, port)}`);
+    const isAlways = this.#route === 'proxy';
+    const proxy = isAlways ? findProxy(ownEnvironment, host, port) : findValidProxy(url);
     if (proxy === undefined) return secure();
-    tunnel(proxy, host, port)
+    (isAlways
+      ? tunnel(proxy, host, port)
+      : connectWithProxyFallback(url, systemClock, AbortSignal.timeout(routeMs))
+    )
       .then(secure)
       .then(
         (stream) => done(null, stream),
-        (error: unknown) => done(error as Error, undefined as never),
+        (error: unknown) =>
+          done(
+            error instanceof AggregateError
+              ? new SpiffeError('UNAVAILABLE', reasonOf(error))
+              : (error as Error),
+            undefined as never,
+          ),
       );
     return undefined;
   }
 }
 
+const routeMs = 30_000;
 const idleMs = 5_000;
-/** Shorter than the request timeout, so that the error names the proxy. */
-const tunnelMs = 8_000;
-
-let last: { readonly roots: readonly string[]; readonly context: SecureContext } | undefined;
-
-/** Returns a cached TLS context with the system roots, which take some ten milliseconds to load. */
-function hostContext(): SecureContext {
-  const roots = systemRoots();
-  if (last?.roots !== roots) last = { roots, context: createSecureContext({ ca: [...roots] }) };
-  return last.context;
-}
-
-/** Opens a CONNECT tunnel (RFC 9110 §9.3.6). Throws UNAVAILABLE. */
-export async function tunnel(proxy: URL, host: string, port: number): Promise<Socket> {
-  const { HttpsProxyAgent } = await import('https-proxy-agent');
-  const timeout = new AbortController();
-  const cancel = systemClock.after(tunnelMs, () => timeout.abort());
-  // The password goes into a header, because the library's debug log prints the URL.
-  const agent = new HttpsProxyAgent(proxy.origin, {
-    headers: proxyLogin(proxy),
-    signal: timeout.signal,
-    ...(proxy.protocol === 'https:' && { secureContext: hostContext() }),
-  });
-  let status = 0;
-  // Stands in for the request, on which the library only emits and awaits events.
-  const events = new EventEmitter().on('proxyConnect', ({ statusCode }: { statusCode: number }) => {
-    status = statusCode;
-  });
-  try {
-    // Callers add TLS themselves: the library would verify an IP address against the proxy's name.
-    const socket = await agent.connect(events as never, {
-      host,
-      port,
-      secureEndpoint: false,
-    });
-    if (status !== 200) throw new Error(`status ${status}`);
-    return socket;
-  } catch (cause) {
-    const reason = timeout.signal.aborted ? 'no answer in time' : messageOf(cause);
-    const text = `the proxy ${proxy.host} failed to connect to ${hostAndPort(host, port)}: ${reason}`;
-    // `$retryable` makes the AWS SDK retry.
-    throw Object.assign(new SpiffeError('UNAVAILABLE', text), { $retryable: {} });
-  } finally {
-    cancel();
-  }
-}
-
-/** Returns the header that carries the user and password in a proxy's URL, if it has any. */
-export function proxyLogin({ username, password }: URL): Record<string, string> {
-  const login = Buffer.from(unescape(`${username}:${password}`)).toString('base64');
-  return username === '' ? {} : { 'proxy-authorization': `Basic ${login}` };
-}
-
-/** Returns the options of a request to an HTTPS proxy. Node would verify it against the Host header, which names the target. */
-export function tlsToProxy({ hostname }: URL) {
-  const servername = isIP(bareHost(hostname)) === 0 ? hostname : '';
-  return { agent: false, servername, secureContext: hostContext() };
-}

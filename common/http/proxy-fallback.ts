@@ -5,6 +5,7 @@ import type { Clock } from '../clock/clock.ts';
 import { withFallback } from '../clock/with-fallback.ts';
 import { bareHost } from '../text/host-port.ts';
 import { findProxy } from './proxy-rule.ts';
+import { tunnel } from './proxy-tunnel.ts';
 
 export const directHeadStartMs = 2_000;
 
@@ -35,7 +36,6 @@ export async function connectWithProxyFallback(
   try {
     winner = await withFallback(clock, connected, directHeadStartMs, async () => {
       signal.throwIfAborted();
-      const { tunnel } = await import('./outward-agent.ts');
       return track(await tunnel(proxy, host, port));
     });
     signal.throwIfAborted();

@@ -10,8 +10,9 @@ import { parseJsonAs } from '../text/json-as.ts';
 import { findRetryAfterMs, follow } from './follow.ts';
 import { readBody, reasonOf } from './https-request.ts';
 import { request as requestHttp } from './node-http.ts';
-import { OutwardAgent, proxyLogin, tlsToProxy } from './outward-agent.ts';
+import { OutwardAgent } from './outward-agent.ts';
 import { directHeadStartMs, findValidProxy } from './proxy-fallback.ts';
+import { proxyLogin, tlsToProxy } from './proxy-tunnel.ts';
 
 export interface WebRequest {
   readonly method?: 'GET' | 'POST' | 'PUT' | 'DELETE';

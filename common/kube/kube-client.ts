@@ -75,8 +75,8 @@ export class KubeClient {
     return this.#call('POST', path, JSON.stringify(body), signal);
   }
 
-  delete(path: string, signal: AbortSignal): Promise<unknown> {
-    return this.#call('DELETE', path, undefined, signal);
+  delete(path: string, signal: AbortSignal, options?: object): Promise<unknown> {
+    return this.#call('DELETE', path, options && JSON.stringify(options), signal);
   }
 
   /** Sends a server-side apply. The object's other fields are unchanged. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test, type TestContext } from 'node:test';
+import { startCompanyProxy } from '../../testkit/network/company-proxy.ts';
 import { startCompanyServer } from '../../testkit/network/company-server.ts';
 import { FakeClock } from '../../testkit/fake-clock.ts';
 import { FakeKubeApi } from '../../testkit/kubernetes/kube-api-server.ts';
@@ -10,6 +11,7 @@ import { temporaryFolder } from '../../testkit/temporary-folder.ts';
 import { systemClock } from '../clock/clock.ts';
 import { KubeClient } from './kube-client.ts';
 import { kubeConfigAccess } from './kube-config.ts';
+import { UserCluster } from './user-cluster.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -220,4 +222,31 @@ test('kubeConfigAccess keeps one connection for successive requests', async (t) 
   const { mock } = t.mock.method((await access()).agent, 'createConnection');
   for (let count = 0; count < 3; count++) await get();
   assert.equal(mock.callCount(), 1);
+});
+
+test("the server's kubeconfigs and sigil reach a cluster through HTTPS_PROXY, with the CA in SSL_CERT_FILE", async (t) => {
+  const service = await startCompanyServer(t, ({ headers }, response) =>
+    response.writeHead(headers.upgrade ? 403 : 200).end('{"items":[]}'),
+  );
+  const proxy = await startCompanyProxy(t);
+  const { folder } = setUp(
+    t,
+    { token: 'a' },
+    { server: service.outerUrl, 'certificate-authority': undefined },
+  );
+  const path = join(folder, 'kubeconfig');
+  const user = () => new UserCluster(path, '', process.env);
+  await assert.rejects(user().listPods('a', 'b'), /certificate/);
+  service.trust();
+  assert.deepEqual(await user().listPods('a', 'b'), []);
+  await assert.rejects(
+    user().exec({ namespace: 'a', name: 'b' }, 'c', ['true'], {
+      stdout: process.stdout,
+      stderr: process.stderr,
+    }),
+    /right to get and create pods.exec/,
+  );
+  const client = new KubeClient({ access: kubeConfigAccess(path), clock: systemClock });
+  assert.deepEqual(await client.get('/api', signal), { items: [] });
+  assert.deepEqual(new Set(proxy.targets), new Set([new URL(service.outerUrl).host]));
 });

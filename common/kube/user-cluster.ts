@@ -10,6 +10,7 @@ import { systemClock } from '../clock/clock.ts';
 import type { Environment } from '../config/expand-env.ts';
 import { messageOf, SpiffeError } from '../errors/spiffe-error.ts';
 import { Secret } from '../secret/secret.ts';
+import { systemAndNodeRoots } from '../x509/system-roots.ts';
 import { KubeConfig } from './client-library.ts';
 import { KubeApiError, KubeClient } from './kube-client.ts';
 import type { KubeObject } from './kube-object.ts';
@@ -64,30 +65,46 @@ export class UserCluster {
     }
     this.hasOtherContexts = names.length > 1;
     this.namespace = this.#config.getContextObject(this.context)?.namespace || 'default';
-    this.#server =
-      this.#config.getCurrentCluster()?.server ??
+    const cluster =
+      this.#config.getCurrentCluster() ??
       refuse(`the kubeconfig lacks the cluster of context ${this.context}`);
+    this.#server = cluster.server;
+    if (!cluster.caData && !cluster.caFile)
+      Object.assign(cluster, { caData: btoa(systemAndNodeRoots(env).join('\n')) });
   }
 
   /** Lists the pods with a label, in all namespaces for the empty string. Throws PERMISSION_DENIED, UNAUTHENTICATED or UNAVAILABLE. */
   async listPods(namespace: string, label: string): Promise<readonly KubeObject[]> {
     const path = `/api/v1${namespace && `/namespaces/${encodeURIComponent(namespace)}`}/pods?labelSelector=${encodeURIComponent(label)}`;
-    const list = await this.#get(path, (error) => this.#errorOf(error, 'list pods', namespace));
+    const list = await this.#send(path, undefined, 'list pods', namespace);
     return (list as { items: KubeObject[] }).items;
   }
 
   /** Throws NOT_FOUND, or as `listPods` does. */
   async getPod({ namespace, name }: PodName): Promise<KubeObject> {
     const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}`;
-    const pod = await this.#get(path, (error) =>
-      error instanceof KubeApiError && error.status === 404
-        ? new SpiffeError('NOT_FOUND', `context ${this.context} has no pod ${namespace}/${name}`)
-        : this.#errorOf(error, 'get pods', namespace),
-    );
-    return pod as KubeObject;
+    const pod = await this.find(path, 'get pods', namespace);
+    if (pod !== undefined) return pod as KubeObject;
+    throw new SpiffeError('NOT_FOUND', `context ${this.context} has no pod ${namespace}/${name}`);
   }
 
-  async #get(path: string, errorOf: (error: unknown) => SpiffeError): Promise<unknown> {
+  /** Returns undefined for what does not exist. Throws as `listPods` does, and names `right` if it is missing. */
+  find(path: string, right: string, namespace: string): Promise<unknown> {
+    return this.#send(path, undefined, right, namespace, 404);
+  }
+
+  /** Returns undefined if the name is taken. Throws as `find` does. */
+  async create(path: string, object: object, right: string, namespace: string) {
+    return (await this.#send(path, object, right, namespace, 409)) as KubeObject | undefined;
+  }
+
+  async #send(
+    path: string,
+    body: object | undefined,
+    right: string,
+    namespace: string,
+    ignoredStatus = 0,
+  ): Promise<unknown> {
     const options: RequestOptions = {};
     await this.#config.applyToHTTPSOptions(options).catch((error: unknown) => {
       const reason = `the credentials of context ${this.context} are not usable: ${firstLine(error)}`;
@@ -100,9 +117,21 @@ export class UserCluster {
       headers: new Secret((options.headers ?? {}) as Record<string, string>),
     } as const;
     const client = new KubeClient({ access: () => Promise.resolve(access), clock: systemClock });
-    return client.get(path, new AbortController().signal).catch((error: unknown) => {
-      throw errorOf(error);
-    });
+    const { signal } = new AbortController();
+    return (body ? client.post(path, body, signal) : client.get(path, signal)).catch(
+      (error: unknown) => {
+        const status = error instanceof KubeApiError ? error.status : undefined;
+        if (status === ignoredStatus) return;
+        // Admission, a quota or a missing namespace can refuse an object, whatever the user's rights.
+        if (
+          body &&
+          [400, 403, 404, 422].includes(status ?? 0) &&
+          !/cannot create resource/.test(messageOf(error))
+        )
+          throw new SpiffeError('FAILED_PRECONDITION', firstLine(error));
+        throw this.#errorOf(error, right, namespace);
+      },
+    );
   }
 
   /** Runs a command in a container, and resolves with its exit code. Throws as `listPods` does. */

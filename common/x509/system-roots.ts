@@ -35,6 +35,11 @@ export function systemRoots(
   return last.roots;
 }
 
+/** Like `systemRoots`, but the variables only add to Node's roots. For the clients that trusted only those before 0.5. */
+export function systemAndNodeRoots(env?: Environment): readonly string[] {
+  return [...systemRoots(env), ...getCACertificates('default')];
+}
+
 let last: { readonly key: string; readonly roots: readonly string[] } | undefined;
 
 function readRoots(store: RootStore, isChosen: boolean): readonly string[] {

@@ -30,7 +30,7 @@ export function awsClientOptions(
     ...(endpoint !== '' && { endpoint }),
     maxAttempts: 3,
     requestHandler: {
-      httpsAgent: new OutwardAgent(maxSockets),
+      httpsAgent: new OutwardAgent({ maxSockets }),
       connectionTimeout: 10_000,
       requestTimeout: 20_000,
       throwOnRequestTimeout: true,

@@ -1,6 +1,9 @@
 import * as client from 'openid-client';
+import { systemClock } from '../../../../common/clock/clock.ts';
 import { messageOf, SpiffeError } from '../../../../common/errors/spiffe-error.ts';
+import { sendHttps } from '../../../../common/http/https-request.ts';
 import type { Secret } from '../../../../common/secret/secret.ts';
+import { systemAndNodeRoots } from '../../../../common/x509/system-roots.ts';
 import { html } from '../html.ts';
 import { hourMs, seesAll, type Login } from './login.ts';
 
@@ -33,7 +36,11 @@ export function oidcLogin({
   let known: client.Configuration | undefined;
   const provider = async () =>
     (known ??= await client
-      .discovery(issuer, clientId, {}, authentication, { execute, timeout: 10 })
+      .discovery(issuer, clientId, {}, authentication, {
+        execute,
+        timeout: 10,
+        ...(issuer.protocol === 'https:' && { [client.customFetch]: fetchOutward }),
+      })
       .catch(refuse));
   return {
     prompt: (next) =>
@@ -91,8 +98,37 @@ export function oidcLogin({
   };
 }
 
+/** Replaces `fetch`, which knows neither the proxy nor the host's CAs. */
+const fetchOutward: client.CustomFetch = async (url, { method, headers, body, signal }) => {
+  const response = await sendHttps({
+    url: new URL(url),
+    method: method as 'GET' | 'POST',
+    headers,
+    ...(body instanceof URLSearchParams && { body: body.toString() }),
+    ca: systemAndNodeRoots(),
+    verify({ authorized, authorizationError }) {
+      if (!authorized)
+        throw new SpiffeError(
+          'UNAVAILABLE',
+          `its certificate is not trusted: ${String(authorizationError)}`,
+        );
+    },
+    timeoutMs: 10_000,
+    maxBytes: 2 ** 20,
+    clock: systemClock,
+    signal: signal ?? new AbortController().signal,
+  });
+  return new Response(String(response.body) || null, {
+    status: response.status,
+    headers: { 'content-type': response.header('content-type') ?? '' },
+  });
+};
+
 /** Throws UNAUTHENTICATED without attaching the cause, which may contain tokens. */
-function refuse(error: unknown): never {
+function refuse(thrown: unknown): never {
+  // The library wraps the errors of `fetchOutward`.
+  const error =
+    thrown instanceof Error && thrown.cause instanceof SpiffeError ? thrown.cause : thrown;
   const code =
     error instanceof client.ResponseBodyError || error instanceof client.AuthorizationResponseError
       ? ` (${error.error})`
