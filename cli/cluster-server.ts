@@ -2,9 +2,14 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { PassThrough, Readable } from 'node:stream';
 import type { CliIo } from '../common/cli/command.ts';
+import { runCli } from '../common/cli/run-cli.ts';
+import { systemClock } from '../common/clock/clock.ts';
 import { hasCode, SpiffeError } from '../common/errors/spiffe-error.ts';
 import type { KubeObject } from '../common/kube/kube-object.ts';
 import { UserCluster, type PodName } from '../common/kube/user-cluster.ts';
+import { meshCommands } from '../server/cli/mesh/mesh-commands.ts';
+import type { MeshIo } from '../server/cli/mesh/mesh-connection.ts';
+import { queryClient } from './query-client.ts';
 import { findOutage } from './server-outage.ts';
 import { findConsoleLink, type Server } from './server.ts';
 
@@ -23,26 +28,43 @@ interface ClusterChoice {
 const usualNamespace = 'sigil';
 const serverLabel = 'app.kubernetes.io/name=sigil-server';
 
-/** Finds a ready server. Says on stderr which, if the user may expect another. */
-export async function findClusterServer(choice: ClusterChoice, io: CliIo): Promise<Server> {
+/** Returns the server of a cluster. For a user who may not exec in it, the reading commands ask by MeshQuery objects. */
+export function findClusterServer(choice: ClusterChoice, io: CliIo): Server {
   const cluster = new UserCluster(choice.kubeconfig, choice.context, io.env);
-  const named = choice.sigilNamespace || (io.env['SIGIL_NAMESPACE'] ?? '');
-  const pods = await listServers(cluster, named);
-  const server = readyServerOf(pods, cluster.context, named, choice.mayBeUnready);
-  const pod = { name: server.metadata.name, namespace: server.metadata.namespace ?? '' };
-  const isContextOpen =
-    choice.context === '' && (cluster.hasOtherContexts || choice.isBesideCompose);
-  if (choice.isChange || isContextOpen || pod.namespace !== (named || usualNamespace))
-    io.stderr.write(`Using ${pod.namespace}/${pod.name} in context ${cluster.context}.\n`);
+  let found: ReturnType<typeof findServerPod> | undefined;
+  const find = () => (found ??= findServerPod(cluster, choice, io));
   return {
     namespace: cluster.namespace,
-    run: (words, { input, stdout, stderr }) =>
-      cluster.exec(pod, 'sigil-server', ['sigil-server', ...words], {
-        stdin: input && Readable.from([Buffer.from(input)]),
-        stdout: streamTo(stdout),
-        stderr: streamTo(stderr),
-      }),
-    openConsole(localPort) {
+    async run(words, { input, stdout, stderr }) {
+      const stdin = () => Readable.from(input ? [Buffer.from(input)] : []);
+      try {
+        const streams = {
+          stdin: input && stdin(),
+          stdout: streamTo(stdout),
+          stderr: streamTo(stderr),
+        };
+        return await cluster.exec(
+          (await find()).pod,
+          'sigil-server',
+          ['sigil-server', ...words],
+          streams,
+        );
+      } catch (error) {
+        const isReading = /^mesh (status|connections|explain|policy)\b/.test(words.join(' '));
+        if (!hasCode(error, 'PERMISSION_DENIED') || !isReading) throw error;
+        const meshClient = queryClient(cluster, io.clock ?? systemClock, error);
+        const own: MeshIo = {
+          env: io.env,
+          stdin: stdin(),
+          stdout: { write: stdout },
+          stderr: { write: stderr },
+          meshClient,
+        };
+        return runCli({ name: 'sigil', version: '', commands: meshCommands, argv: words, io: own });
+      }
+    },
+    async openConsole(localPort) {
+      const { pod, server } = await find();
       const containers = server.spec?.['containers'] as readonly { name: string }[];
       if (containers.some(({ name }) => name === 'console'))
         return forwardConsole(cluster, pod, localPort, io);
@@ -52,6 +74,19 @@ export async function findClusterServer(choice: ClusterChoice, io: CliIo): Promi
       );
     },
   };
+}
+
+/** Finds a ready server. Says on stderr which, if the user may expect another. */
+async function findServerPod(cluster: UserCluster, choice: ClusterChoice, io: CliIo) {
+  const named = choice.sigilNamespace || (io.env['SIGIL_NAMESPACE'] ?? '');
+  const pods = await listServers(cluster, named);
+  const server = readyServerOf(pods, cluster.context, named, choice.mayBeUnready);
+  const pod = { name: server.metadata.name, namespace: server.metadata.namespace ?? '' };
+  const isContextOpen =
+    choice.context === '' && (cluster.hasOtherContexts || choice.isBesideCompose);
+  if (choice.isChange || isContextOpen || pod.namespace !== (named || usualNamespace))
+    io.stderr.write(`Using ${pod.namespace}/${pod.name} in context ${cluster.context}.\n`);
+  return { pod, server };
 }
 
 /** Looks in the usual namespace first, because a user of any other could give a pod the server's label. */

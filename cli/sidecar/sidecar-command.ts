@@ -29,7 +29,10 @@ export const sidecarCommand = defineCommand({
     const report = await readSidecarReport(await findSidecar(values, io));
     const isJson = values.o === 'json' || values.output === 'json';
     io.stdout.write(isJson ? `${JSON.stringify(report)}\n` : sidecarText(report));
-    return 'error' in report.live ? exitCodes.failed : exitCodes.ok;
+    const { live, server } = report;
+    return 'error' in live && (!live.lacks_right || 'error' in server)
+      ? exitCodes.failed
+      : exitCodes.ok;
   },
 });
 

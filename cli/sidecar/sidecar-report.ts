@@ -43,11 +43,16 @@ export async function readSidecarReport(sidecar: Sidecar) {
   return { pod: `${pod.namespace}/${pod.name}`, ports, server, live, bootstrap };
 }
 
-async function orError<T>(read: () => T | Promise<T>): Promise<T | { error: string }> {
+async function orError<T>(
+  read: () => T | Promise<T>,
+): Promise<T | { error: string; lacks_right?: true }> {
   try {
     return await read();
   } catch (error) {
-    return { error: messageOf(error) };
+    return {
+      error: messageOf(error),
+      ...(hasCode(error, 'PERMISSION_DENIED') && { lacks_right: true as const }),
+    };
   }
 }
 
@@ -95,7 +100,7 @@ async function askServer({ pod: { namespace, name }, findServer }: Sidecar) {
     stdout: (part) => (stdout += part),
     stderr: (part) => (stderr += part),
   });
-  if (code !== 0) throw new SpiffeError('UNAVAILABLE', stderr.trim());
+  if (code !== 0) throw new SpiffeError('UNAVAILABLE', stderr.trim().replace(/^Error: /, ''));
   const { pods } = parseJsonAs(statusSchema, stdout, "the server's status");
   const found = pods.find(({ pod }) => pod === `${namespace}/${name}`);
   if (found === undefined) throw new SpiffeError('NOT_FOUND', 'the server does not list this pod');

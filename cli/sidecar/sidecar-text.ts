@@ -23,7 +23,16 @@ export function sidecarText({ pod, ports, live, server }: SidecarReport): string
       ...lineIf(ports.excluded_inbound, 'excluded inbound: '),
       ...lineIf(ports.excluded_outbound, 'excluded outbound: '),
     ],
-    ...('error' in live ? { Envoy: [`unknown: ${live.error}`] } : liveSections(live)),
+    ...('error' in live
+      ? {
+          Envoy: [
+            `unknown: ${live.error}`,
+            ...('error' in server
+              ? []
+              : ["this shows only the pod's spec and what the server knows"]),
+          ],
+        }
+      : liveSections(live)),
     ...serverSections(server),
     Rejected: rejections.length > 0 || 'error' in live ? rejections : ['nothing'],
   };

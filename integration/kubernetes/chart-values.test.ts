@@ -220,7 +220,7 @@ suite('the chart', () => {
         .flatMap(({ document }) => (document.toJS() as { rules: Record<string, string[]>[] }).rules)
         .map(({ resources = [], verbs = [] }) => `${resources.join()}: ${verbs.join()}`);
     assert.deepEqual(['view', 'edit'].map(rulesFor), [
-      ['meshpolicies,meshpolicies/status: get,list,watch'],
+      ['meshpolicies,meshpolicies/status: get,list,watch', 'meshqueries: create,get'],
       ['meshpolicies: create,update,patch,delete,deletecollection'],
     ]);
   });

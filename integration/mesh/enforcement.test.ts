@@ -130,7 +130,7 @@ suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000
   });
 
   test('sigil names the right that its user lacks', async () => {
-    const attempt = () => withContexts('sigil status --context nobody 2>&1 || true');
+    const attempt = () => withContexts('sigil status -A --context nobody 2>&1 || true');
     const lacks = (right: string) =>
       `Error: the user of context nobody needs the right to ${right} in namespace sigil\n`;
     assert.equal(await attempt(), lacks('list pods'));
@@ -289,6 +289,68 @@ suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000
     );
     const packets = await endCapture();
     assert.deepEqual([packets.includes('secret'), packets.includes('control')], [false, true]);
+  });
+
+  test('a team follows the three steps with the rights of its namespace, and is refused for another', async (t) => {
+    await isEnforced(t);
+    await sigil.cluster.apply(...namespace('billing', 'restricted', 'strict'));
+    await sh(`cd ${sigil.cluster.folder}; kubectl -n shop delete meshpolicies --all
+      for role in view edit; do
+        kubectl -n shop create serviceaccount $role
+        kubectl -n shop create rolebinding $role --clusterrole $role --serviceaccount shop:$role
+        kubectl config view --raw --flatten --minify >$role.kubeconfig
+        kubectl --kubeconfig $role.kubeconfig config set-credentials team --token "$(kubectl -n shop create token $role)"
+        kubectl --kubeconfig $role.kubeconfig config set-context --current --user team
+      done`);
+    const as = (role: string, commands: string) =>
+      sh(`cd ${sigil.cluster.folder}; export KUBECONFIG=$PWD/${role}.kubeconfig\n${commands}`);
+    await eventually('the server has seen the deletion', () =>
+      as('view', 'sigil policy status -n shop -o json | grep \'"policies":..[,}]\''),
+    );
+    assert.match(
+      await as('edit', readPage('docs/mesh-policy.md').commandsOf('Three steps').join('')),
+      /No observed call would be denied[^]*condition met/,
+    );
+    assert.match(await call('web'), /^orders-/);
+    assert.equal(await call('orders', 'web'), 'failed\n');
+
+    await as('view', "sed '/^metadata/s/, namespace: shop//' policies.yaml >anywhere.yaml");
+    for (const [words, shown] of [
+      ['status', /shop\/web-\S+.*InMesh/],
+      ['connections', /shop\/web-\S+ -> shop\/orders/],
+      ['explain orders web', /denied: port 8080: no rule of policy shop\/web/],
+      ['policy suggest', /mode: Enforce/],
+      ['policy check -f anywhere.yaml', /Namespace shop was watched/],
+      ['policy status', /shop\/orders/],
+      [
+        `sidecar ${await sigil.podOf('shop', 'app=web', '.metadata.name')}`,
+        /what the server knows\nPolicies +current/,
+      ],
+    ] as const) {
+      assert.match(await as('view', `sigil ${words} -n shop`), shown);
+      assert.match(
+        await as('edit', `! sigil ${words} -n billing 2>&1`),
+        /needs the right to (create meshqueries.sigil.dev|get pods) in namespace billing\n$/,
+      );
+    }
+    assert.match(
+      await as('edit', '! sigil block spiffe://example.org/a 2>&1'),
+      /in namespace sigil\n$/,
+    );
+
+    const create = (metadata: object) =>
+      as(
+        'view',
+        `echo '${JSON.stringify({ apiVersion: 'sigil.dev/v1alpha1', kind: 'MeshQuery', metadata, spec: { method: 'ListPods' } })}' | kubectl -n shop create -f -`,
+      );
+    await assert.rejects(create({ name: 'slot-8' }), /Unsupported value/);
+    await assert.rejects(create({ generateName: 'slot-' }), /Unsupported value/);
+    await eventually('a slot is free', () =>
+      create({ name: 'slot-7', finalizers: ['example.org/keep'] }),
+    );
+    await eventually('the queries have expired', async () =>
+      when((await sh('kubectl get meshqueries -A -o name')) === ''),
+    );
   });
 
   test('sigil console forwards a link that signs in, and leaves no process in the pod', async () => {

@@ -276,6 +276,8 @@ mesh:
   # Whether permissive pods adapt to old sidecars: support, ignore or auto. Any pod can pose as such a sidecar. auto ignores them in a new
   # installation by Helm, and otherwise changes nothing; see docs/mesh-tenants.md.
   legacySidecars: auto
+  # Lets the role view run the reading commands of `sigil` for its namespace; see docs/sigil-command.md.
+  queries: true
   proxy:
     # The Envoy image of the sidecars.
     image:
@@ -370,6 +372,10 @@ console:
     scope: openid email
     # The name of a Secret with the key client_secret, if the provider needs one.
     secret: ''
+  # More variables for the console, such as HTTPS_PROXY or SSL_CERT_FILE.
+  extraEnv: []
+  # Mounts of server.extraVolumes for the console, such as one with your provider's CA.
+  extraVolumeMounts: []
   # The requests and limits of the console's container.
   resources:
     requests: { cpu: 10m, memory: 96Mi }

@@ -1,8 +1,9 @@
-/** Generates the CRDs of MeshPolicy and ClusterMeshPolicy from the schema with which the server parses policies. */
+/** Generates the CRDs of the mesh from the schemas with which the server parses their objects. */
 import { stringify } from 'yaml';
 import { z } from 'zod';
 import { policyGroup } from '../../mesh/policy/resource.ts';
 import { clusterSpecSchema, specSchema } from '../../mesh/policy/schema.ts';
+import { queryNames, querySpecSchema, queryStatusSchema } from '../../mesh/query/mesh-query.ts';
 
 type Schema = Record<string, unknown>;
 
@@ -32,30 +33,65 @@ export function policyCrd({
   schema,
   description,
 }: (typeof policyKinds)[number]): string {
-  const spec = toKubernetes(z.toJSONSchema(schema, { io: 'input', target: 'openapi-3.0' }));
+  return crdText(
+    'mesh/policy/schema.ts',
+    scope,
+    { kind, plural },
+    {
+      additionalPrinterColumns: columns,
+      schema: {
+        openAPIV3Schema: {
+          description,
+          ...objectOf({ spec: schemaOf(schema), status }),
+          required: ['spec'],
+        },
+      },
+    },
+  );
+}
+
+export function queryCrd(): string {
+  const description =
+    'A short-lived request of the sigil command for a report about this namespace.';
+  const fields = objectOf({
+    metadata: objectOf({ name: { ...text, enum: queryNames } }),
+    spec: schemaOf(querySpecSchema),
+    status: schemaOf(queryStatusSchema),
+  });
+  return crdText(
+    'mesh/query/mesh-query.ts',
+    'Namespaced',
+    { kind: 'MeshQuery', plural: 'meshqueries' },
+    { schema: { openAPIV3Schema: { description, ...fields, required: ['spec'] } } },
+  );
+}
+
+function crdText(
+  source: string,
+  scope: string,
+  names: { kind: string; plural: string },
+  fields: Schema,
+): string {
   const version = {
     name: 'v1alpha1',
     served: true,
     storage: true,
     subresources: { status: {} },
-    additionalPrinterColumns: columns,
-    schema: { openAPIV3Schema: { description, ...objectOf({ spec, status }), required: ['spec'] } },
+    ...fields,
   };
   const crd = {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
-    metadata: { name: `${plural}.${policyGroup}` },
-    spec: {
-      group: policyGroup,
-      scope,
-      names: { kind, plural },
-      versions: [version],
-    },
+    metadata: { name: `${names.plural}.${policyGroup}` },
+    spec: { group: policyGroup, scope, names, versions: [version] },
   };
+  const header = `# Generated from ${source} by \`npm run generate:manifests\`.\n`;
   return header + stringify(crd, { lineWidth: 0, aliasDuplicateObjects: false });
 }
 
-const header = '# Generated from mesh/policy/schema.ts by `npm run generate:manifests`.\n';
+function schemaOf(schema: z.ZodType): Schema {
+  return toKubernetes(z.toJSONSchema(schema, { io: 'input', target: 'openapi-3.0' }));
+}
 
 /** Rewrites a JSON Schema into the subset that an API server accepts. */
 function toKubernetes(given: Schema, isInRule = false): Schema {

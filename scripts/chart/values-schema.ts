@@ -237,6 +237,7 @@ export const valuesSchema = z.strictObject({
     apis: meshApis,
     workloads: z.record(label, z.union([text, kubeObject])),
     legacySidecars: z.enum(['auto', 'support', 'ignore']),
+    queries: flag,
     proxy: block({ image: container.image }),
     cni: block({
       ...limits,
@@ -279,6 +280,8 @@ export const valuesSchema = z.strictObject({
       scope: text,
       secret: text,
     }),
+    extraEnv: kubeObjects,
+    extraVolumeMounts: kubeObjects,
     resources: limits.resources,
   }),
   clusters: z.record(

@@ -9,6 +9,7 @@ import { checkWorkload } from '../entries/entry-rules.ts';
 export const meshBlockSchema = z.strictObject({
   manifests: z.array(z.string().min(1)).default([]),
   legacy_sidecars: z.boolean().default(true),
+  queries: z.boolean().default(false),
   service: z
     .record(
       z.string().regex(/^[-a-z\d]+\/[-a-z\d]+$/, 'must be NAMESPACE/NAME'),
@@ -34,6 +35,8 @@ export interface MeshSettings {
   readonly manifests?: readonly string[];
   /** False if other pods do not adapt to sidecars of version 0.2. */
   readonly supportsLegacySidecars?: boolean;
+  /** True if the server answers MeshQuery objects. */
+  readonly answersQueries?: boolean;
   /** By `NAMESPACE/NAME` of a Service. */
   readonly services: ReadonlyMap<string, NamedService>;
 }
@@ -72,6 +75,7 @@ export function resolveMesh(
   return {
     manifests: block.manifests,
     supportsLegacySidecars: block.legacy_sidecars,
+    answersQueries: block.queries,
     services: new Map(services),
   };
 }

@@ -1,12 +1,15 @@
+import { KubeClient } from '../../common/kube/kube-client.ts';
 import type { Call } from '../../common/rpc/contract.ts';
 import { meshAgentMethods } from '../api/mesh/agent-methods.ts';
 import { meshBlockMethods } from '../api/mesh/block-methods.ts';
+import { answerNamespace } from '../api/mesh/namespace-answers.ts';
 import { meshOperatorMethods } from '../api/mesh/operator-methods.ts';
 import { meshPolicyMethods } from '../api/mesh/policy-methods.ts';
 import { callerIdOf } from '../authorization/caller.ts';
 import type { ServerCache } from './cache.ts';
 import type { ServerContext } from '../context.ts';
 import { ClusterMesh, createMeshMetrics } from '../mesh/cluster-mesh.ts';
+import { QueryResponder } from '../mesh/query/query-responder.ts';
 import type { AttestationFeature } from './attestation.ts';
 import { dependenciesOf } from './dependencies.ts';
 import { defaultPruningMs } from './pruning.ts';
@@ -28,9 +31,12 @@ export function startMesh(
   const store = cache.store.observations;
   const metrics = createMeshMetrics(context.metrics);
   const dependencies = dependenciesOf(config.plugins, context.env);
+  const settingsOf = (cluster: { name: string }) =>
+    config.registration.find(({ name }) => name === cluster.name)?.mesh;
+  const logOf = ({ name }: { name: string }) =>
+    context.log.child({ subsystem_name: 'mesh', cluster: name });
   const meshes = registrars.flatMap((registrar) => {
-    const settings = config.registration.find(({ name }) => name === registrar.name)?.mesh;
-    const log = context.log.child({ subsystem_name: 'mesh', cluster: registrar.name });
+    const [settings, log] = [settingsOf(registrar), logOf(registrar)];
     return settings === undefined
       ? []
       : new ClusterMesh({ registrar, settings, store, dependencies, version, clock, log, metrics });
@@ -52,7 +58,14 @@ export function startMesh(
       run: () => observations.prune(),
     })),
     onServing() {
-      for (const mesh of meshes) void mesh.run(lifecycle.signal);
+      for (const mesh of meshes) {
+        void mesh.run(lifecycle.signal);
+        if (!settingsOf(mesh)?.answersQueries || !(mesh.client instanceof KubeClient)) continue;
+        const answer = answerNamespace.bind(undefined, mesh);
+        void new QueryResponder({ client: mesh.client, answer, clock, log: logOf(mesh) }).run(
+          lifecycle.signal,
+        );
+      }
     },
   };
 }

@@ -38,6 +38,9 @@ SERVER_ADDRESS: {{ .Values.agent.serverAddress | default (printf "sigil-server.%
         {{- if $value.hasWorkloads }}
         manifests = ["/run/sigil/workloads"]
         {{- end }}
+        {{- if $value.hasQueries }}
+        queries = true
+        {{- end }}
         {{- if $value.endsLegacySidecars }}
         legacy_sidecars = false
         {{- end }}

@@ -26,6 +26,9 @@
     - -login=kubernetes
     - -cluster={{ .Values.clusterName }}
     {{- end }}
+  {{- with $console.extraEnv }}
+  env: {{- toYaml . | nindent 4 }}
+  {{- end }}
   ports:
     - { name: console, containerPort: 8090 }
   volumeMounts:
@@ -35,4 +38,5 @@
     {{- if $oidc.secret }}
     - { name: console-oidc, mountPath: /run/sigil/oidc, readOnly: true }
     {{- end }}
+    {{- with $console.extraVolumeMounts }}{{ toYaml . | nindent 4 }}{{ end }}
 {{- end }}

@@ -3,6 +3,11 @@
 {{- with .Values }}{{ if and .mesh.enabled .registration.enabled (or .server.enabled .server.remoteAccess) }}true{{ end }}{{ end }}
 {{- end }}
 
+{{/* With --reuse-values from 0.4, the value is absent. */}}
+{{- define "sigil.hasQueries" }}
+{{- if dig "queries" true .Values.mesh }}true{{ end }}
+{{- end }}
+
 {{- define "sigil.hasWorkloads" }}
 {{- if and (include "sigil.hasMesh" .) .Values.server.enabled .Values.mesh.workloads }}true{{ end }}
 {{- end }}

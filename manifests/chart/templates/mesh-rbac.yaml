@@ -75,6 +75,10 @@ rules:
   # Replaces pods that missed the CNI plugin.
   - { apiGroups: [''], resources: [pods/eviction], verbs: [create] }
   {{- end }}
+  {{- if include "sigil.hasQueries" . }}
+  - { apiGroups: [sigil.dev], resources: [meshqueries], verbs: [get, list, watch, patch, delete] }
+  - { apiGroups: [sigil.dev], resources: [meshqueries/status], verbs: [patch] }
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -94,6 +98,10 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: 'true'
 rules:
   - { apiGroups: [sigil.dev], resources: [meshpolicies, meshpolicies/status], verbs: [get, list, watch] }
+  {{- if include "sigil.hasQueries" . }}
+  # Without the right to delete, a user cannot ask faster than the server frees the names.
+  - { apiGroups: [sigil.dev], resources: [meshqueries], verbs: [create, get] }
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -35,34 +35,16 @@ export function meshOperatorMethods(meshes: readonly MeshView[]): readonly Serve
     serveStream(meshService.ListConnections, async (stream) => {
       for await (const { cluster, namespace, workloads } of stream.messages) {
         const mesh = await chooseMesh(meshes, cluster);
-        const prefix = namespace && `${namespace}/`;
-        const all = (workloads ? workloadConnections : knownConnections)(
-          mesh,
-          ({ from, to }) => from.name.startsWith(prefix) || to.name.startsWith(prefix),
-        );
-        for (const connections of pagesOf(withVerdicts(mesh, all)))
+        for (const connections of pagesOf(listConnections(mesh, namespace, workloads)))
           await stream.send({
             connections,
             is_unknown_namespace: isUnknownNamespace(mesh, namespace),
           });
       }
     }),
-    serveUnary(meshService.ExplainCall, async (request) => {
-      const mesh = await chooseMesh(meshes, request.cluster);
-      const { objects } = mesh;
-      const callers = podsNamed(mesh, 'from', request.from);
-      const service = objects.services.get(request.to);
-      const called: readonly [Pod | Service, ...Pod[]] =
-        service === undefined
-          ? podsNamed(mesh, 'to', request.to)
-          : [service, ...objects.podsOf(service), ...mesh.builder.workloadsOf(service)];
-      const { seen, ...caveats } = seenBetween(mesh, callers, called, mesh.clock.now());
-      return {
-        verdicts: explainWithPolicies(mesh, callers[0], withSeenPorts(mesh, called[0], seen)),
-        seen: withVerdicts(mesh, seen),
-        ...caveats,
-      };
-    }),
+    serveUnary(meshService.ExplainCall, async ({ cluster, from, to }) =>
+      explain(await chooseMesh(meshes, cluster), from, to),
+    ),
     serveUnary(meshService.CheckNamespace, async ({ cluster, namespace }, { signal }) => {
       const mesh = await chooseMesh(meshes, cluster);
       checkNamespaceExists(mesh, namespace);
@@ -79,6 +61,31 @@ export function meshOperatorMethods(meshes: readonly MeshView[]): readonly Serve
       };
     }),
   ];
+}
+
+export function listConnections(mesh: MeshView, namespace: string, workloads: boolean) {
+  const prefix = namespace && `${namespace}/`;
+  const all = (workloads ? workloadConnections : knownConnections)(
+    mesh,
+    ({ from, to }) => from.name.startsWith(prefix) || to.name.startsWith(prefix),
+  );
+  return withVerdicts(mesh, all);
+}
+
+export function explain(mesh: MeshView, from: string, to: string) {
+  const { objects } = mesh;
+  const callers = podsNamed(mesh, 'from', from);
+  const service = objects.services.get(to);
+  const called: readonly [Pod | Service, ...Pod[]] =
+    service === undefined
+      ? podsNamed(mesh, 'to', to)
+      : [service, ...objects.podsOf(service), ...mesh.builder.workloadsOf(service)];
+  const { seen, ...caveats } = seenBetween(mesh, callers, called, mesh.clock.now());
+  return {
+    verdicts: explainWithPolicies(mesh, callers[0], withSeenPorts(mesh, called[0], seen)),
+    seen: withVerdicts(mesh, seen),
+    ...caveats,
+  };
 }
 
 /** A MeshWorkload need not declare its ports, so those that anybody has called count too. */

@@ -8,7 +8,7 @@ import type { MeshView } from '../../mesh/mesh-view.ts';
 import { namespaceGaps, watchedSinceMs, type Gap } from '../../mesh/observations/coverage.ts';
 import { checkDrafts } from '../../mesh/policy/check-drafts.ts';
 import { enforcementReport } from '../../mesh/policy/enforcement-report.ts';
-import { suggestPolicies } from '../../mesh/policy/suggest.ts';
+import { suggestPolicies, type SuggestOptions } from '../../mesh/policy/suggest.ts';
 import { checkNamespaceExists, chooseMesh, meshNamed } from './choose-mesh.ts';
 
 /**
@@ -16,48 +16,59 @@ import { checkNamespaceExists, chooseMesh, meshNamed } from './choose-mesh.ts';
  * database first, so that every server gives the same result.
  */
 export function meshPolicyMethods(meshes: readonly MeshView[]): readonly ServedMethod[] {
-  const prepare = async (request: { cluster: string; window_ms: number }) => {
-    const mesh = await chooseMesh(meshes, request.cluster);
-    await mesh.observations.sync('all');
-    const windowMs = Math.min(request.window_ms || Infinity, mesh.retentionMs);
-    return { mesh, sinceMs: mesh.clock.now() - windowMs };
-  };
   return [
     serveUnary(meshService.GetPolicyStatus, ({ cluster, namespace }) =>
       enforcementReport(meshNamed(meshes, cluster), namespace),
     ),
     serveUnary(meshService.SuggestPolicies, async (request, { signal }) => {
-      const { mesh, sinceMs } = await prepare(request);
       const { namespace, keep_published_ports: keepsPublishedPorts } = request;
-      checkNamespaceExists(mesh, namespace);
-      return {
-        documents: await suggestPolicies(mesh, { namespace, sinceMs, keepsPublishedPorts, signal }),
-        coverage: coverageOf(mesh, namespace, sinceMs),
-      };
+      return suggest(await chooseMesh(meshes, request.cluster), request.window_ms, {
+        namespace,
+        keepsPublishedPorts,
+        signal,
+      });
     }),
-    serveUnary(meshService.CheckPolicies, async (request) => {
-      const { mesh, sinceMs } = await prepare(request);
-      const drafts = request.policies.map((json, index) =>
-        parseDraft(json, index, request.namespace),
-      );
-      for (const { namespace } of drafts)
-        if (namespace !== '') checkNamespaceExists(mesh, namespace);
-      const { namespaces, cutOff, warnings } = checkDrafts(mesh, drafts, sinceMs);
-      return {
-        cut_off: cutOff.slice(0, maxListed),
-        cut_off_total: cutOff.length,
-        warnings: warnings.slice(0, maxListed),
-        coverage: namespaces.map(({ namespace, gaps }) =>
-          coverageOf(
-            mesh,
-            namespace,
-            sinceMs,
-            gaps.slice(0, Math.ceil(maxListed / namespaces.length)),
-          ),
-        ),
-      };
-    }),
+    serveUnary(meshService.CheckPolicies, async ({ cluster, namespace, policies, window_ms }) =>
+      check(
+        await chooseMesh(meshes, cluster),
+        window_ms,
+        policies.map((json, index) => parseDraft(json, index, namespace)),
+      ),
+    ),
   ];
+}
+
+export async function suggest(
+  mesh: MeshView,
+  windowMs: number,
+  options: Omit<SuggestOptions, 'sinceMs'>,
+) {
+  const sinceMs = await readWindow(mesh, windowMs);
+  checkNamespaceExists(mesh, options.namespace);
+  return {
+    documents: await suggestPolicies(mesh, { ...options, sinceMs }),
+    coverage: coverageOf(mesh, options.namespace, sinceMs),
+  };
+}
+
+export async function check(mesh: MeshView, windowMs: number, drafts: readonly MeshPolicy[]) {
+  const sinceMs = await readWindow(mesh, windowMs);
+  for (const { namespace } of drafts) if (namespace !== '') checkNamespaceExists(mesh, namespace);
+  const { namespaces, cutOff, warnings } = checkDrafts(mesh, drafts, sinceMs);
+  return {
+    cut_off: cutOff.slice(0, maxListed),
+    cut_off_total: cutOff.length,
+    warnings: warnings.slice(0, maxListed),
+    coverage: namespaces.map(({ namespace, gaps }) =>
+      coverageOf(mesh, namespace, sinceMs, gaps.slice(0, Math.ceil(maxListed / namespaces.length))),
+    ),
+  };
+}
+
+/** Reads the stored observations, and returns the start of the window. A `windowMs` of 0 stands for all. */
+async function readWindow(mesh: MeshView, windowMs: number): Promise<number> {
+  await mesh.observations.sync('all');
+  return mesh.clock.now() - Math.min(windowMs || Infinity, mesh.retentionMs);
 }
 
 function coverageOf(mesh: MeshView, namespace: string, sinceMs: number, more: readonly Gap[] = []) {
@@ -72,7 +83,7 @@ function coverageOf(mesh: MeshView, namespace: string, sinceMs: number, more: re
 }
 
 /** Parses a draft policy. Throws INVALID_ARGUMENT if it has any error. */
-function parseDraft(json: string, index: number, defaultNamespace: string): MeshPolicy {
+export function parseDraft(json: string, index: number, defaultNamespace: string): MeshPolicy {
   try {
     const { data, error } = draftSchema.safeParse(JSON.parse(json));
     if (data === undefined)

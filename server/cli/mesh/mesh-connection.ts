@@ -1,10 +1,16 @@
 import type { CliIo } from '../../../common/cli/command.ts';
+import type { RpcClient } from '../../../common/cli/rpc-client.ts';
 import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
 import { withServer } from '../shared/admin-connection.ts';
 
+export interface MeshIo extends CliIo {
+  /** Replaces the admin socket, where `sigil` runs a command on its user's machine. */
+  readonly meshClient?: RpcClient;
+}
+
 /** Like `withServer`, but an error is only the server's sentence. Other commands keep the prefix that SPIRE's have. */
-export const withMesh: typeof withServer = (flags, io, run) =>
-  withServer(flags, io, run).catch((cause: unknown) => {
+export const withMesh: typeof withServer = (flags, io: MeshIo, run) =>
+  (io.meshClient ? run(io.meshClient) : withServer(flags, io, run)).catch((cause: unknown) => {
     if (!(cause instanceof SpiffeError)) throw cause;
     throw new SpiffeError(cause.code, cause.message.replace(/^rpc error: code = \w+ desc = /, ''));
   });

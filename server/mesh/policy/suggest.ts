@@ -18,7 +18,7 @@ import { suggestRules } from './suggested-rules.ts';
 import { callerOf, accessTo } from './verdict.ts';
 import { readOwnerSelectors, selectorFor } from './workload-selector.ts';
 
-interface SuggestOptions {
+export interface SuggestOptions {
   readonly namespace: string;
   /** Older calls are ignored. */
   readonly sinceMs: number;

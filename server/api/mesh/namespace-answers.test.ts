@@ -1,0 +1,109 @@
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { meshService as methods } from '../../../common/rpc/services/server-mesh.ts';
+import { querySpecSchema, type QuerySpec } from '../../../mesh/query/mesh-query.ts';
+import {
+  deploymentPod,
+  webToOrders,
+  withReportingShop,
+} from '../../../testkit/mesh/mesh-reports.ts';
+import { meshNamespace, meshPolicy, meshService } from '../../../testkit/mesh/mesh-world.ts';
+import { idOf } from '../../../testkit/mesh/mesh.ts';
+import { objectOf } from '../../../testkit/server/registrar.ts';
+import { answerNamespace } from './namespace-answers.ts';
+
+type Ask = (spec: Partial<QuerySpec>, namespace?: string) => Promise<string>;
+
+/** shop/web calls bank/api, which calls shop/orders. All else of the bank has `secret` in its name. */
+const withBank = (t: TestContext, use: (ask: Ask) => Promise<void>) =>
+  withReportingShop(t, async ({ after, apply, mesh, report }) => {
+    const [api, secret] = [idOf('api', 'bank'), idOf('secret', 'bank')];
+    await after(
+      meshNamespace('bank'),
+      ...['bank/api', 'bank/secret'].map((key) => objectOf('ServiceAccount', key)),
+      deploymentPod('bank/api-1', { address: '10.0.0.5' }),
+      deploymentPod('bank/secret-1', { address: '10.0.0.6' }),
+      meshService('bank/api', '10.96.0.77'),
+    );
+    await apply(meshPolicy('bank/secret-rules', [], { podSelector: {} }));
+    mesh.setBlocked(new Set([secret]));
+    await report(
+      webToOrders({ pod: 'bank/api-1', own_id: api, outcome: 'denied' }),
+      webToOrders({ pod: 'bank/api-1', own_id: api, address: '10.0.0.6', peer_id: secret }),
+      webToOrders({ address: '10.0.0.5', peer_id: api }),
+    );
+    await use(async (given, namespace = 'shop') => {
+      const spec = querySpecSchema.parse(given);
+      return JSON.stringify(
+        methods[spec.method].response.decode(
+          await answerNamespace(mesh, namespace, spec, t.signal),
+        ),
+      );
+    });
+  });
+
+const draft = (from: object[], metadata = {}, more = {}): Partial<QuerySpec> => ({
+  method: 'CheckPolicies',
+  policies: JSON.stringify({
+    apiVersion: 'sigil.dev/v1alpha1',
+    metadata: { name: 'draft', ...metadata },
+    spec: { podSelector: {}, mode: 'Enforce', rules: [{ from }, { from }] },
+    ...more,
+  }),
+});
+
+test('no answer for a namespace names more of another than the calls between them', (t) =>
+  withBank(t, async (ask) => {
+    const question = { ...draft([{ serviceAccount: 'web' }]), from: 'shop/web', to: 'bank/api' };
+    for (const method of querySpecSchema.shape.method.options) {
+      assert.match(await ask({ ...question, method }, 'bank'), /secret/, method);
+      assert.doesNotMatch(await ask({ ...question, method }), /secret|10\.96\.0\.77/, method);
+    }
+    assert.match(
+      await ask({ ...question, method: 'ExplainCall' }),
+      /port 8080 of bank\/api","outcome":"denied"/,
+    );
+    assert.match(
+      await ask({ method: 'ExplainCall', from: 'bank/api', to: 'shop/orders' }),
+      /Service shop\/orders/,
+    );
+  }));
+
+test('explain refuses an unobserved workload of another namespace as it refuses a missing one', (t) =>
+  withBank(t, async (ask) => {
+    for (const other of ['bank/secret', 'bank/missing'])
+      for (const [from, to] of [
+        ['shop/web', other],
+        [other, 'shop/orders'],
+        [other, 'bank/api'],
+      ] as const)
+        await assert.rejects(
+          ask({ method: 'ExplainCall', from, to }),
+          /: with the rights of namespace shop, .*connections"$/,
+        );
+  }));
+
+test("check refuses other namespaces' policies, cluster policies and costly ones", (t) =>
+  withBank(t, async (ask) => {
+    const from = [{ namespace: 'bank' }];
+    for (const namespace of ['bank', 'missing'])
+      await assert.rejects(ask(draft(from, { namespace })), /is for namespace/);
+    const spec = { namespaceSelector: {}, podSelector: {}, mode: 'Enforce' };
+    await assert.rejects(
+      ask(draft(from, { namespace: 'shop' }, { kind: 'ClusterMeshPolicy', spec })),
+      /pods\/exec/,
+    );
+    await assert.rejects(ask(draft(from, {}, { spec })), /namespaceSelector/);
+    await assert.rejects(
+      ask(draft(Array.from({ length: 129 }, () => ({ namespaceSelector: {} })))),
+      /256 callers/,
+    );
+  }));
+
+test('check warns of a missing account only in the own namespace', (t) =>
+  withBank(t, async (ask) => {
+    const answerFor = (serviceAccount: string, namespace: string) =>
+      ask(draft([{ serviceAccount, namespace }]));
+    assert.equal(await answerFor('missing', 'bank'), await answerFor('secret', 'bank'));
+    assert.match(await answerFor('missing', 'shop'), /shop\/missing has no registered identity/);
+  }));
