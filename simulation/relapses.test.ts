@@ -70,7 +70,7 @@ const searches: Record<string, [kinds: string, seed: number, violation: RegExp]>
   rangeLosesLastPort: ['policiesChange', 1, /refuses (GET|POST) /],
   wholePathIsPrefix: ['policiesChange', 1, /accepts \w+ \/a\S/],
   requestsIgnoreNetworks: ['policiesChange', 1, /accepts (GET|POST) \S+ of 10\./],
-  sharedGrantBeatsBlock: ['policiesChange', 1, /accepts a connection of \S+outsider/],
+  requestsIgnoreBlocks: ['policiesChange', 1, /accepts GET \S+ of \S+outsider/],
   sidecarKeepsFirstLabels: ['policiesChange', 1, /which is (denied|allowed)|no policy allowed/],
 };
 

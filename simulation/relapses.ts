@@ -134,7 +134,7 @@ export const relapses: Readonly<Record<string, readonly Edit[]>> = {
   rangeLosesLastPort: [['mesh/sidecar/request-policy.ts', 'end: last + 1', 'end: last']],
   wholePathIsPrefix: [['mesh/sidecar/request-policy.ts', '{ exact: path }', '{ prefix: path }']],
   requestsIgnoreNetworks: [['mesh/sidecar/request-policy.ts', ', isFromNetwork]', ']']],
-  sharedGrantBeatsBlock: [['mesh/sidecar/grants-listener.ts', '(active, blocked)', '(active, [])']],
+  requestsIgnoreBlocks: [['mesh/sidecar/request-policy.ts', ', { not_id: isBlocked }', '']],
   sidecarKeepsFirstLabels: [['agent/mesh/sidecar-pod.ts', '(labels = readLabels())', 'labels']],
 };
 
