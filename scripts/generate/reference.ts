@@ -6,7 +6,7 @@ import { errorCodes } from '../../common/errors/codes.ts';
 import { commandsPage, sigilPage } from '../reference/commands.ts';
 import { configurationPage } from '../reference/configuration.ts';
 import { chartValuesPage, labelsPage, resourcesPage } from '../reference/kubernetes.ts';
-import { code, table } from '../reference/markdown.ts';
+import { code, table, withoutRowsOf } from '../reference/markdown.ts';
 import { metricsPage } from '../reference/metrics.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -25,12 +25,17 @@ const errors = table(
   ]),
 );
 
+const serverKeys = configurationPage('server', read('docs/configuration/server_full.conf'));
 const generated = {
   sigil: await sigilPage(),
   'sigil-agent': await commandsPage('agent'),
   'sigil-server': await commandsPage('server'),
-  'agent-configuration': configurationPage('agent', read('docs/configuration/agent_full.conf')),
-  'server-configuration': configurationPage('server', read('docs/configuration/server_full.conf')),
+  'agent-configuration': withoutRowsOf(
+    configurationPage('agent', read('docs/configuration/agent_full.conf')),
+    serverKeys,
+    '[the server](server-configuration.md)',
+  ),
+  'server-configuration': serverKeys,
   'chart-values': chartValuesPage(read('manifests/chart/values.yaml')),
   'labels-and-annotations': labelsPage(),
   'custom-resources': resourcesPage(find('manifests/chart/files/crds/**/*.yaml').map(read)),

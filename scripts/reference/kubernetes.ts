@@ -1,7 +1,15 @@
 import { isMap, isNode, isScalar, parse, parseDocument, stringify, type Pair } from 'yaml';
 import { poolAnnotation } from '../../mesh/webhook/pod-spec.ts';
 import { annotationsSchema } from '../../mesh/webhook/pod-options.ts';
-import { code, fieldsOf, prose, table, typeOf, type JsonSchema } from './markdown.ts';
+import {
+  code,
+  fieldsOf,
+  prose,
+  table,
+  typeOf,
+  withoutRowsOf,
+  type JsonSchema,
+} from './markdown.ts';
 
 /**
  * Returns the page of the chart's values, each with the comment above it. A block in which no key has a comment gets one row. Throws if a
@@ -66,11 +74,17 @@ ${prose(description)} Its \`apiVersion\` is \`${group}/${version}\`, and it ${sc
 
 ${table(['field', 'type', 'meaning'], rows)}`;
   });
+  const policy = sections.find((text) => text.startsWith('## MeshPolicy\n')) ?? '';
+  const shortened = sections.map((text) =>
+    text.startsWith('## ClusterMeshPolicy\n')
+      ? withoutRowsOf(text, policy, '[MeshPolicy](#meshpolicy)')
+      : text,
+  );
   return `# Custom resources
 
 See [mesh policies](../mesh-policy.md) and [registration](../registration.md) for how to use them.
 
-${sections.join('\n\n')}`;
+${shortened.join('\n\n')}`;
 }
 
 interface Definition {

@@ -5,6 +5,22 @@ export function table(head: readonly string[], rows: readonly (readonly string[]
   return [head, head.map(() => '---'), ...rows].map(line).join('\n');
 }
 
+/**
+ * Returns `text` without the table rows that `other` has too. Each table that loses rows is followed by their first cells and by `link`,
+ * which must lead to `other`.
+ */
+export function withoutRowsOf(text: string, other: string, link: string): string {
+  const known = new Set(other.split('\n'));
+  return text.replaceAll(/^\|.*(?:\n\|.*)+/gm, (found) => {
+    const [head, rule, ...rows] = found.split('\n');
+    const names = rows.filter((row) => known.has(row)).map((row) => row.slice(2).split(' | ')[0]);
+    if (names.length === 0) return found;
+    const own = rows.filter((row) => !known.has(row));
+    const rest = own.length === 0 ? '' : `${[head, rule, ...own].join('\n')}\n\n`;
+    return `${rest}As for ${link}: ${names.join(', ')}.`;
+  });
+}
+
 export function code(text: string): string {
   return text === '' ? '' : `\`${text}\``;
 }
