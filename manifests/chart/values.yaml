@@ -126,7 +126,7 @@ server:
   extraVolumeMounts: []
   # The priority class of the server's pods.
   priorityClassName: system-cluster-critical
-  # The requests and limits of the server's container. For sizes, see docs/operating-the-server.md.
+  # The requests and limits of the server's container. For sizes, see docs/production.md.
   resources:
     requests: { cpu: 100m, memory: 192Mi }
     limits: { memory: 1Gi }

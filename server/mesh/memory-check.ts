@@ -41,7 +41,7 @@ async function count(api: ClusterReader, path: string, signal: AbortSignal): Pro
   return items.length + (metadata.remainingItemCount ?? 0);
 }
 
-/** From `npm run bench:fleet`. docs/operating-the-server.md repeats them. */
+/** From `npm run bench:fleet`. docs/production.md repeats them. */
 const baseMib = 256;
 const kibPerNode = 120;
 const kibPerPod = 20;

@@ -35,8 +35,8 @@ export function withinSizeLimit<T extends SizedPolicy>(policies: readonly T[]): 
 }
 
 /**
- * Cuts a ClusterMeshPolicy that no namespace has room for. New accounts alone can cause that, so its largest rules keep
- * their first callers, and half of the room stays for other policies.
+ * Cuts a ClusterMeshPolicy that alone exceeds a namespace's size limit. New accounts alone can cause that, so its largest rules keep
+ * their first callers, and half of the limit remains for other policies.
  */
 export function withinClusterLimit<T extends SizedPolicy>(policy: T): T {
   if (policy.isClusterWide !== true || policy.bytes <= maxBytes) return policy;
