@@ -79,11 +79,15 @@ export function findClusterServer(choice: ClusterChoice, io: CliIo): Server {
 /** Finds a ready server. Says on stderr which, if the user may expect another. */
 async function findServerPod(cluster: UserCluster, choice: ClusterChoice, io: CliIo) {
   const named = choice.sigilNamespace || (io.env['SIGIL_NAMESPACE'] ?? '');
-  const pods = await listServers(cluster, named);
-  const server = readyServerOf(pods, cluster.context, named, choice.mayBeUnready);
-  const pod = { name: server.metadata.name, namespace: server.metadata.namespace ?? '' };
   const isContextOpen =
     choice.context === '' && (cluster.hasOtherContexts || choice.isBesideCompose);
+  const pods = await listServers(cluster, named).catch((error: unknown) => {
+    if (isContextOpen && hasCode(error, 'PERMISSION_DENIED'))
+      io.stderr.write(`Using context ${cluster.context}.\n`);
+    throw error;
+  });
+  const server = readyServerOf(pods, cluster.context, named, choice.mayBeUnready);
+  const pod = { name: server.metadata.name, namespace: server.metadata.namespace ?? '' };
   if (choice.isChange || isContextOpen || pod.namespace !== (named || usualNamespace))
     io.stderr.write(`Using ${pod.namespace}/${pod.name} in context ${cluster.context}.\n`);
   return { pod, server };

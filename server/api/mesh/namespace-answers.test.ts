@@ -20,7 +20,7 @@ const withBank = (t: TestContext, use: (ask: Ask) => Promise<void>) =>
     const [api, secret] = [idOf('api', 'bank'), idOf('secret', 'bank')];
     await after(
       meshNamespace('bank'),
-      ...['bank/api', 'bank/secret'].map((key) => objectOf('ServiceAccount', key)),
+      ...['bank/api', 'bank/secret', 'bank/idle'].map((key) => objectOf('ServiceAccount', key)),
       deploymentPod('bank/api-1', { address: '10.0.0.5' }),
       deploymentPod('bank/secret-1', { address: '10.0.0.6' }),
       meshService('bank/api', '10.96.0.77'),
@@ -76,6 +76,7 @@ test('explain refuses an unobserved workload of another namespace as it refuses 
         ['shop/web', other],
         [other, 'shop/orders'],
         [other, 'bank/api'],
+        [other, 'shop/'],
       ] as const)
         await assert.rejects(
           ask({ method: 'ExplainCall', from, to }),
@@ -104,6 +105,15 @@ test('check warns of a missing account only in the own namespace', (t) =>
   withBank(t, async (ask) => {
     const answerFor = (serviceAccount: string, namespace: string) =>
       ask(draft([{ serviceAccount, namespace }]));
-    assert.equal(await answerFor('missing', 'bank'), await answerFor('secret', 'bank'));
+    assert.equal(await answerFor('missing', 'bank'), await answerFor('idle', 'bank'));
     assert.match(await answerFor('missing', 'shop'), /shop\/missing has no registered identity/);
+  }));
+
+test('check ends a computation that would block the server', (t) =>
+  withReportingShop(t, async ({ mesh }) => {
+    t.mock.method(mesh.builder, 'switchedRoutes', () => {
+      for (;;);
+    });
+    const spec = querySpecSchema.parse(draft([{ serviceAccount: 'web' }]));
+    await assert.rejects(answerNamespace(mesh, 'shop', spec, t.signal), /takes over 2 s/);
   }));

@@ -2,11 +2,13 @@
  * Answers a MeshQuery. Kubernetes has authorized its sender for the object's namespace only, so no field of the query chooses a
  * namespace, and the answer says nothing of another one beyond the observed calls between the two.
  */
+import { runInNewContext } from 'node:vm';
 import { hasCode, SpiffeError } from '../../../common/errors/spiffe-error.ts';
 import { meshService } from '../../../common/rpc/services/server-mesh.ts';
 import type { QuerySpec } from '../../../mesh/query/mesh-query.ts';
 import type { MeshView } from '../../mesh/mesh-view.ts';
 import { blocksAround } from '../../mesh/policy/blocks.ts';
+import { checkDrafts } from '../../mesh/policy/check-drafts.ts';
 import { enforcementReport } from '../../mesh/policy/enforcement-report.ts';
 import { podMessages } from '../../mesh/report/pod-messages.ts';
 import { checkNamespaceExists, chooseMesh } from './choose-mesh.ts';
@@ -67,16 +69,17 @@ function explainFor(mesh: MeshView, namespace: string, { from, to }: QuerySpec) 
     'PERMISSION_DENIED',
     `with the rights of namespace ${namespace}, one end must be in it, and a call between the running pods of ${from} and ${to} must have been observed; see "sigil connections"`,
   );
+  if (!isFromOwn && !isToOwn) throw refusal;
   let answer;
   try {
     answer = explain(mesh, from, to);
   } catch (error) {
-    throw hasCode(error, 'NOT_FOUND') ? refusal : error;
+    throw hasCode(error, 'NOT_FOUND', 'INVALID_ARGUMENT') ? refusal : error;
   }
   const seen = forNamespace(answer.seen, namespace).filter(
     (one) => one.from.name !== '' && one.to.name !== '',
   );
-  if (seen.length === 0 || !(isFromOwn || isToOwn)) throw refusal;
+  if (seen.length === 0) throw refusal;
   if (isToOwn) return { verdicts: answer.verdicts, seen };
   // The routes would list the other namespace's Services, pods and ports.
   const newest = new Map(seen.toReversed().map(({ port, outcome }) => [port, outcome]));
@@ -102,20 +105,41 @@ async function checkFor(mesh: MeshView, namespace: string, { policies, windowMs 
         : `policy ${other.name} is for namespace ${other.namespace}; with the rights of a namespace, check one at a time`,
     );
   // One such caller can stand for every account of the cluster.
-  const wide = drafts
-    .flatMap(({ rules }) => rules.flatMap(({ from }) => from))
-    .filter(
-      (one) =>
-        one.serviceAccount === undefined && (one.namespace ?? one.namespaceSelector) !== undefined,
-    );
+  const callers = drafts.flatMap(({ rules }) => rules.flatMap(({ from }) => from));
+  const wide = callers.filter(
+    (one) =>
+      one.serviceAccount === undefined && (one.namespace ?? one.namespaceSelector) !== undefined,
+  );
   if (drafts.length > maxDrafts || wide.length > maxWideCallers)
     throw new SpiffeError(
       'INVALID_ARGUMENT',
       `a query takes at most ${maxDrafts} policies, with ${maxWideCallers} callers that are whole namespaces; check fewer at a time`,
     );
-  const answer = await check(mesh, windowMs, drafts);
-  return { ...answer, warnings: withoutOtherAccounts(answer.warnings, namespace) };
+  const answer = await check(mesh, windowMs, drafts, checkInTime);
+  const namesOthers = callers.some(
+    (one) => (one.namespaceSelector ?? one.spiffeID ?? one.namespace ?? namespace) !== namespace,
+  );
+  return namesOthers
+    ? { ...answer, warnings: withoutOtherAccounts(answer.warnings, namespace) }
+    : answer;
 }
+
+/** The work grows with pods times calls times rules, and blocks the server. It only reads, so V8 can end it anywhere. */
+const checkInTime: typeof checkDrafts = (...given) => {
+  try {
+    return runInNewContext(
+      'run()',
+      { run: () => checkDrafts(...given) },
+      { timeout: maxCheckMs },
+    ) as ReturnType<typeof checkDrafts>;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
+    throw new SpiffeError(
+      'INVALID_ARGUMENT',
+      `the check takes over ${maxCheckMs / 1000} s; check fewer policies at a time`,
+    );
+  }
+};
 
 async function statusFor(mesh: MeshView, namespace: string) {
   const { error, policies = [], ...rest } = await enforcementReport(mesh, namespace);
@@ -135,13 +159,16 @@ async function statusFor(mesh: MeshView, namespace: string) {
 
 /** Otherwise a draft could test which accounts, namespaces and labels exist. */
 function withoutOtherAccounts(warnings: readonly string[], namespace: string): string[] {
-  return warnings.filter(
-    (line) =>
-      !line.includes(' has no registered identity') ||
-      new RegExp(
-        `^policy \\S+: service account ${namespace}/\\S+ has no registered identity and allows nobody$`,
-      ).test(line),
+  const ofOwn = new RegExp(
+    `^policy \\S+: service account ${namespace}/\\S+ has no registered identity and allows nobody$`,
   );
+  return [
+    ...warnings.filter(
+      (line) =>
+        !/has no registered identity|no rule lets other workloads/.test(line) || ofOwn.test(line),
+    ),
+    'with the rights of one namespace, neither the callers of others nor closed ports were checked for mistakes',
+  ];
 }
 
 function isIn(key: string, namespace: string): boolean {
@@ -150,3 +177,4 @@ function isIn(key: string, namespace: string): boolean {
 
 const maxDrafts = 1_000;
 const maxWideCallers = 256;
+const maxCheckMs = 2_000;

@@ -51,10 +51,15 @@ export async function suggest(
   };
 }
 
-export async function check(mesh: MeshView, windowMs: number, drafts: readonly MeshPolicy[]) {
+export async function check(
+  mesh: MeshView,
+  windowMs: number,
+  drafts: readonly MeshPolicy[],
+  judge = checkDrafts,
+) {
   const sinceMs = await readWindow(mesh, windowMs);
   for (const { namespace } of drafts) if (namespace !== '') checkNamespaceExists(mesh, namespace);
-  const { namespaces, cutOff, warnings } = checkDrafts(mesh, drafts, sinceMs);
+  const { namespaces, cutOff, warnings } = judge(mesh, drafts, sinceMs);
   return {
     cut_off: cutOff.slice(0, maxListed),
     cut_off_total: cutOff.length,
