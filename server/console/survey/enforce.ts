@@ -39,10 +39,11 @@ export function assessEnforce(mesh: MeshView, namespace: string, nowMs: number):
       'Not yet',
       `Enforcing would deny ${count(callers.size, 'caller')}: ${[...callers].slice(0, 5).join(', ')}.`,
     );
-  const gaps = namespaceGaps(mesh, namespace, nowMs);
+  const undecided = checks.flatMap((one) => one.gaps);
+  const gaps = [...namespaceGaps(mesh, namespace, nowMs), ...undecided];
   const recent = gaps.find(({ until_ms: untilMs }) => nowMs - untilMs < dayMs);
   const caveat =
-    recent?.message ?? findAuditGap(policies) ?? checks.flatMap((one) => one.gaps)[0]?.message;
+    recent?.message ?? findAuditGap(policies) ?? undecided.find(({ isPast }) => !isPast)?.message;
   if (caveat !== undefined) return verdict('quiet', 'Cannot tell', sentence(caveat));
   const watchedMs = nowMs - watchedSinceMs(mesh, namespace, nowMs);
   const finding = `No observed call would be denied, after ${span(watchedMs)} of watching`;

@@ -14,8 +14,11 @@ export function mergeSightings(known: Dated, next: Dated, sinceMs: number): Date
   if (known.fact.kind !== 'connection' || next.fact.kind !== 'connection') return next;
   // An agent repeats its totals to each new server, whose policies may have changed since.
   const { requestRules } = next.lastMs > known.lastMs ? next.fact : known.fact;
+  const otherRulesUntilMs =
+    requestRules === known.fact.requestRules ? known.fact.otherRulesUntilMs : known.lastMs;
+  const fact = { ...next.fact, requestRules, otherRulesUntilMs };
   if (next.fact.from.spiffe_id !== '' || !['plain', 'would_deny'].includes(next.fact.outcome))
-    return { ...next, fact: { ...next.fact, requestRules } };
+    return { ...next, fact };
   const [newer, older] =
     next.lastMs >= known.lastMs ? [next.fact, known.fact] : [known.fact, next.fact];
   const networks = new Map(
@@ -25,7 +28,7 @@ export function mergeSightings(known: Dated, next: Dated, sinceMs: number): Date
     addAddress(networks, older.from.address ?? '', Math.min(known.lastMs, next.lastMs));
   const earlierNetworks = networks.size > 0 ? Object.fromEntries(networks) : undefined;
   return {
-    fact: { ...next.fact, from: newer.from, to: newer.to, requestRules, earlierNetworks },
+    fact: { ...fact, from: newer.from, to: newer.to, earlierNetworks },
     lastMs: Math.max(known.lastMs, next.lastMs),
   };
 }

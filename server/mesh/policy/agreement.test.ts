@@ -51,7 +51,7 @@ function reportsOf({ run, mesh, clock }: Shop) {
       if (code !== 0) return 'denied';
       return (await call(`policy check -f - -failOnGaps ${flags}`, policy)).code ? 'gap' : 'passes';
     },
-    mayEnforce: () => assessEnforce(mesh, 'shop', clock.now() + 3_700_000).state,
+    mayEnforce: (hours = 1) => assessEnforce(mesh, 'shop', clock.now() + hours * 3_700_000).state,
   };
 }
 
@@ -98,16 +98,19 @@ scenario(
 
 scenario(
   'check has a gap for http rules that the observed requests were not audited against',
-  async ({ after, apply, report, check }) => {
-    const checks = () =>
-      Array.fromAsync(['/a', '/a/b', '/a/b/c'], (path) => check(audited(prefix(path))));
+  async ({ after, apply, report, check, clock, mayEnforce }) => {
+    const checks = (flags?: string) =>
+      Array.fromAsync(['/a', '/a/b', '/a/b/c'], (path) => check(audited(prefix(path)), flags));
     await after(withHttp);
     await report(webToOrders());
     assert.deepEqual(await checks(), ['gap', 'gap', 'gap']);
     await apply(audited(prefix('/a/b')));
     assert.deepEqual(await checks(), ['gap', 'gap', 'gap']);
+    await clock.advance(2_000);
     await report(webToOrders());
-    assert.deepEqual(await checks(), ['passes', 'passes', 'gap']);
+    assert.deepEqual(await checks(), ['gap', 'gap', 'gap']);
+    assert.deepEqual(await checks('-since 1s'), ['passes', 'passes', 'gap']);
+    assert.deepEqual([mayEnforce(), mayEnforce(25)], ['Cannot tell', 'Yes']);
   },
 );
 

@@ -31,12 +31,13 @@ interface Change {
 
 export interface CallCheck {
   readonly cutOff: (Connection & { readonly policy: PolicyVerdict })[];
-  readonly gaps: Gap[];
+  /** `isPast` marks a gap that concerns only calls from before an audit. */
+  readonly gaps: (Gap & { readonly isPast?: boolean })[];
   readonly warnings: string[];
 }
 
 interface Finding {
-  readonly outcome: 'denied' | 'unknown' | 'denied_today';
+  readonly outcome: 'denied' | 'unknown' | 'before_audit' | 'denied_today';
   readonly message: string;
 }
 
@@ -50,7 +51,7 @@ export function checkCalls(
     mesh.builder.switchedRoutes(service, after),
   );
   const cutOff: CallCheck['cutOff'] = [];
-  const gaps = [...new Set(switched.map(switchText))].map((message) => ({
+  const gaps: CallCheck['gaps'] = [...new Set(switched.map(switchText))].map((message) => ({
     message,
     until_ms: mesh.clock.now(),
   }));
@@ -67,15 +68,24 @@ export function checkCalls(
         ...concerned.flatMap(([pod, access]) => checkCall(mesh, pod, access, call, sinceMs) ?? []),
         ...switched.flatMap((route) => checkSwitch(mesh, route, call) ?? []),
       ];
-      const [denied, unknown, known] = ['denied', 'unknown', 'denied_today'].map(
-        (outcome) => findings.find((one) => one.outcome === outcome)?.message,
-      );
+      const [denied, unknown, past, known] = [
+        'denied',
+        'unknown',
+        'before_audit',
+        'denied_today',
+      ].map((outcome) => findings.find((one) => one.outcome === outcome)?.message);
       const subject = `calls from ${callerName(call)} to ${name}:${call.port}`;
       if (denied) cutOff.push({ ...call, policy: { outcome: 'denied', message: denied } });
       else if (unknown)
         gaps.push({
           message: `cannot tell for ${subject}: ${unknown}`,
           until_ms: call.last_seen_ms,
+        });
+      else if (past)
+        gaps.push({
+          message: `cannot tell for ${subject}: ${past}`,
+          until_ms: call.otherRulesUntilMs ?? 0,
+          isPast: true,
         });
       else if (known) warnings.push(`earlier ${subject} are denied already: ${known}`);
     }
@@ -123,9 +133,17 @@ function checkCall(
     unreported !== undefined &&
     unreported.digest === connection.requestRules &&
     limited.every((one) => access.allowsRequests(one, unreported.on(one)));
-  return isCovered
-    ? undefined
-    : { outcome: 'unknown', message: 'their requests were not audited against these http rules' };
+  if (!isCovered)
+    return {
+      outcome: 'unknown',
+      message: 'their requests were not audited against these http rules',
+    };
+  const { otherRulesUntilMs: untilMs = -Infinity } = connection;
+  if (untilMs < sinceMs) return undefined;
+  return {
+    outcome: 'before_audit',
+    message: `their requests until ${new Date(untilMs).toISOString()} were not audited against these http rules; -since leaves them out`,
+  };
 }
 
 /** The plaintext call of a sidecar follows its route, and as mTLS it fails at each pod that takes none. */

@@ -30,6 +30,8 @@ export interface Connection extends Pick<
   readonly earlierNetworks?: Readonly<Record<string, number>> | undefined;
   /** Of a stored connection to an HTTP port: the digest of the rules that its requests were judged by. */
   readonly requestRules?: string | undefined;
+  /** When it was last seen under other rules, or none. */
+  readonly otherRulesUntilMs?: number | undefined;
 }
 
 /** `mesh.proto` explains the fields. */
