@@ -37,6 +37,13 @@ static_resources:
     - name: inbound_8443_app
       type: STATIC
       connect_timeout: 1s
+      per_connection_buffer_limit_bytes: 131072
+      circuit_breakers:
+        thresholds:
+          - max_connections: 2147483647
+            max_pending_requests: 2147483647
+            max_requests: 2147483647
+            max_retries: 2147483647
       load_assignment:
         cluster_name: inbound_8443_app
         endpoints:
@@ -107,6 +114,16 @@ static_resources:
               typed_config:
                 "@type": type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
                 stat_prefix: inbound_8443
+                stream_idle_timeout: 0s
+                max_request_headers_kb: 128
+                request_headers_timeout: 10s
+                http_protocol_options:
+                  accept_http_10: true
+                  default_host_for_http_10: localhost
+                http2_protocol_options:
+                  initial_stream_window_size: 393216
+                  initial_connection_window_size: 2147483647
+                  max_concurrent_streams: 16384
                 forward_client_cert_details: SANITIZE_SET
                 set_current_client_cert_details:
                   uri: true
@@ -127,3 +144,6 @@ static_resources:
                           route:
                             cluster: inbound_8443_app
                             timeout: 0s
+                            retry_policy:
+                              retry_on: connect-failure,refused-stream,reset-before-request
+                              num_retries: 10

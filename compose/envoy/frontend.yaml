@@ -37,6 +37,13 @@ static_resources:
     - name: upstream_9001
       type: LOGICAL_DNS
       connect_timeout: 5s
+      per_connection_buffer_limit_bytes: 131072
+      circuit_breakers:
+        thresholds:
+          - max_connections: 2147483647
+            max_pending_requests: 2147483647
+            max_requests: 2147483647
+            max_retries: 2147483647
       typed_extension_protocol_options:
         envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
           "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
@@ -113,6 +120,16 @@ static_resources:
               typed_config:
                 "@type": type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
                 stat_prefix: upstream_9001
+                stream_idle_timeout: 0s
+                max_request_headers_kb: 128
+                request_headers_timeout: 10s
+                http_protocol_options:
+                  accept_http_10: true
+                  default_host_for_http_10: localhost
+                http2_protocol_options:
+                  initial_stream_window_size: 393216
+                  initial_connection_window_size: 2147483647
+                  max_concurrent_streams: 16384
                 http_filters:
                   - name: envoy.filters.http.router
                     typed_config:
@@ -128,6 +145,9 @@ static_resources:
                           route:
                             cluster: upstream_9001
                             timeout: 0s
+                            retry_policy:
+                              retry_on: connect-failure,refused-stream,reset-before-request
+                              num_retries: 10
                           response_headers_to_add:
                             - header:
                                 key: x-peer-spiffe-id
