@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { X509Certificate } from 'node:crypto';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
@@ -587,3 +587,27 @@ for (const [keyManager, warnings] of [
     },
   );
 }
+
+test("the agent stores its own key, but not a workload's", async (t) => {
+  const { agent, dial, dataDir } = await createServing(t);
+  const { svids } = await next(fetchSvids(dial()));
+  const key = Buffer.from(svids[0]!.x509_svid_key);
+  await agent.stop();
+  const { d = '' } = createPrivateKey({ key, format: 'der', type: 'pkcs8' }).export({
+    format: 'jwk',
+  });
+  const files = readdirSync(dataDir, { recursive: true, withFileTypes: true }).filter((one) =>
+    one.isFile(),
+  );
+  assert.ok(files.some(({ name }) => name === 'keys.json'));
+  for (const { parentPath, name } of files) {
+    const bytes = readFileSync(join(parentPath, name));
+    const texts =
+      bytes
+        .toString()
+        .replaceAll(/\n|\\n/g, '')
+        .match(/[\w+/]{40,}/g) ?? [];
+    for (const stored of [bytes, ...texts.map((text) => Buffer.from(text, 'base64'))])
+      assert.ok(!stored.includes(Buffer.from(d, 'base64url')), name);
+  }
+});

@@ -75,6 +75,13 @@ test('a policy is enforced when the sidecar has accepted its present generation,
   assert.partialDeepStrictEqual(await status(), { status: 'True', observedGeneration: 3 });
 });
 
+test("the status follows within five seconds of an agent's report to another server", async (t) => {
+  const { report, status } = await shop(t);
+  assert.equal((await status()).status, 'False');
+  report();
+  assert.equal((await status(5_000)).status, 'True');
+});
+
 test('a change of another policy rewrites no status, unless the sidecar is slow to accept it', async (t) => {
   const { report, status, apply, clock, cluster } = await shop(t);
   report();
