@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { devNull, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { exitCodes, type CliIo } from '../../common/cli/command.ts';
@@ -31,6 +31,7 @@ import {
   sharedNetworkWarnings,
 } from '../../mesh/compose/warnings.ts';
 import { parseComposeLine, rewriteCommand, splitProjectOptions } from './compose-line.ts';
+import { containersOf } from './compose-server.ts';
 import { checkPolicies, folderStampOf, policyFolderLabel } from './policy-folder.ts';
 
 /** Resolves with Compose's exit code. Sigil's own messages go to stderr. */
@@ -67,6 +68,11 @@ export async function runCompose(words: readonly string[], version: string, io: 
   if (source === undefined || planned === undefined) return attach(unchanged);
 
   const { project, mesh, plan, override } = planned;
+  if (
+    planned.isFolderNew &&
+    (await containersOf('sigil-server', env)).some((one) => one.project === project.name)
+  )
+    warn(['the folder of policies is gone, so the project will run without its earlier policies']);
   if (command === 'up') {
     const networkWarnings = await sharedNetworkWarnings(project, env);
     warn([...startWarnings(override, source), ...proxyWarnings(project), ...networkWarnings]);
@@ -117,6 +123,7 @@ async function planCommand(words: readonly string[], source: ProjectFiles, versi
   };
   const mesh = meshOptionsOf(project, { namespace: '', trustDomain: '', images, version });
   const policies = resolve(source.folder, project.settings.policies ?? 'sigil-policies');
+  const isFolderNew = createsContainers(command) && !existsSync(policies);
   if (createsContainers(command)) {
     mkdirSync(policies, { recursive: true });
     await checkPolicies(policies, mesh);
@@ -130,7 +137,7 @@ async function planCommand(words: readonly string[], source: ProjectFiles, versi
     isForTeardown: command === 'down',
     oneOff: plan.oneOff,
   });
-  return { project, mesh, plan, override };
+  return { project, mesh, plan, override, isFolderNew };
 }
 
 function startWarnings({ services }: Override, { env, generated }: ProjectFiles): string[] {

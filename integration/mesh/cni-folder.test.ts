@@ -16,7 +16,7 @@ const debianConfig = '  bin_dir = "/usr/lib/cni"\n';
 const debian = { [config]: debianConfig, 'usr/lib/cni/bridge': '' };
 
 /** Starts the installer on a node with these files. A text that starts with `->` makes a link. */
-function install(t: TestContext, files: Readonly<Record<string, string>>) {
+function install(t: TestContext, files: Readonly<Record<string, string>>, trialSeconds = '0') {
   const root = temporaryFolder();
   const put = (name: string, text = '') => {
     mkdirSync(dirname(join(root, name)), { recursive: true });
@@ -25,7 +25,7 @@ function install(t: TestContext, files: Readonly<Record<string, string>>) {
   };
   const usual = { [list]: listOf('bridge'), 'bin/bridge': '', 'var/run/netns/cni-old': '' };
   for (const [name, text] of Object.entries({ ...usual, ...files })) put(name, text);
-  const env = { ...process.env, SIGIL_NODE_ROOT: root, SIGIL_CNI_TRIAL_SECONDS: '0' };
+  const env = { ...process.env, SIGIL_NODE_ROOT: root, SIGIL_CNI_TRIAL_SECONDS: trialSeconds };
   const child = spawn(script, ['bin', 'net.d', '/bin/sh', 'started'], { cwd: root, env });
   t.after(() => child.kill('SIGKILL'));
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
@@ -72,11 +72,23 @@ test(
   'the installer removes the plugin when a new pod does not call it, and restores it after a late call',
   { timeout: 300_000 },
   async (t) => {
-    const node = install(t, { 'bin/sigil-cni.d/called': '' });
+    const node = install(t, {});
     assert.match(await node.nextMessage(), /^chained/);
     node.put('var/run/netns/cni-new');
     assert.match(await node.nextMessage(), /^not chained: the runtime did not call the plugin/);
     node.callPlugin();
+    assert.match(await node.nextMessage(), /^chained/);
+  },
+);
+
+test(
+  'the installer repeats a failed trial on a node whose runtime has called the plugin before',
+  { timeout: 300_000 },
+  async (t) => {
+    const node = install(t, { 'bin/sigil-cni.d/called': '' }, '2');
+    assert.match(await node.nextMessage(), /^chained/);
+    node.put('var/run/netns/cni-new');
+    assert.match(await node.nextMessage(), /^not chained: the runtime did not call the plugin/);
     assert.match(await node.nextMessage(), /^chained/);
   },
 );
