@@ -74,6 +74,7 @@ test('the last policies hold when their folder is replaced, and up applies the n
   await until('sigil policy status', /the mounted folder was deleted/);
   assert.match(await sh(call), /denied/);
 
+  assert.match(await sh('rmdir sigil-policies; ! sigil compose up none'), /policies is gone/);
   assert.doesNotMatch(await sh('sigil compose up --wait; sigil status'), /may be behind/);
   await until(call, /answered/);
 });
