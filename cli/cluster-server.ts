@@ -51,7 +51,12 @@ export function findClusterServer(choice: ClusterChoice, io: CliIo): Server {
         );
       } catch (error) {
         const isReading = /^mesh (status|connections|explain|policy)\b/.test(words.join(' '));
-        if (!hasCode(error, 'PERMISSION_DENIED') || !isReading) throw error;
+        if (!hasCode(error, 'PERMISSION_DENIED')) throw error;
+        if (!isReading)
+          throw new SpiffeError(
+            error.code,
+            `this command is for administrators, because it runs in the server's pod: ${error.message}`,
+          );
         const meshClient = queryClient(cluster, io.clock ?? systemClock, error);
         const own: MeshIo = {
           env: io.env,

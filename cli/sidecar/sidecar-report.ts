@@ -37,6 +37,7 @@ export async function readSidecarReport(sidecar: Sidecar) {
     mode: record.mode,
     permissive: portsText(record.permissivePorts),
     http: record.httpPorts.join(),
+    plaintext_networks: record.plaintextNetworks && (record.plaintextNetworks.join() || 'none'),
     excluded_inbound: portsText(record.excludedPorts),
     excluded_outbound: [portsText(record.bypassPorts) || [], record.bypassNetworks].flat().join(),
   };

@@ -22,6 +22,7 @@ export function sidecarText({ pod, ports, live, server }: SidecarReport): string
       ...lineIf(ports.http, 'HTTP: '),
       ...lineIf(ports.excluded_inbound, 'excluded inbound: '),
       ...lineIf(ports.excluded_outbound, 'excluded outbound: '),
+      ...lineIf(ports.plaintext_networks ?? '', 'plaintext networks: '),
     ],
     ...('error' in live
       ? {

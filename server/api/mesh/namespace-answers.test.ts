@@ -15,7 +15,7 @@ import { answerNamespace } from './namespace-answers.ts';
 type Ask = (spec: Partial<QuerySpec>, namespace?: string) => Promise<string>;
 
 /** shop/web calls bank/api, which calls shop/orders. All else of the bank has `secret` in its name. */
-const withBank = (t: TestContext, use: (ask: Ask) => Promise<void>) =>
+const withBank = (t: TestContext, use: (ask: Ask) => Promise<void>, blocked = 'secret') =>
   withReportingShop(t, async ({ after, apply, mesh, report }) => {
     const [api, secret] = [idOf('api', 'bank'), idOf('secret', 'bank')];
     await after(
@@ -26,7 +26,7 @@ const withBank = (t: TestContext, use: (ask: Ask) => Promise<void>) =>
       meshService('bank/api', '10.96.0.77'),
     );
     await apply(meshPolicy('bank/secret-rules', [], { podSelector: {} }));
-    mesh.setBlocked(new Set([secret]));
+    mesh.setBlocked(new Set([idOf(blocked, 'bank')]));
     await report(
       webToOrders({ pod: 'bank/api-1', own_id: api, outcome: 'denied' }),
       webToOrders({ pod: 'bank/api-1', own_id: api, address: '10.0.0.6', peer_id: secret }),
@@ -117,3 +117,15 @@ test('check ends a computation that would block the server', (t) =>
     const spec = querySpecSchema.parse(draft([{ serviceAccount: 'web' }]));
     await assert.rejects(answerNamespace(mesh, 'shop', spec, t.signal), /takes over 2 s/);
   }));
+
+test('explain names the block of a called identity of another namespace', (t) =>
+  withBank(
+    t,
+    async (ask) => {
+      assert.match(
+        await ask({ method: 'ExplainCall', from: 'shop/web', to: 'bank/api' }),
+        /bank\/sa\/api is blocked/,
+      );
+    },
+    'api',
+  ));

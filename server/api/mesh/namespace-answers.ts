@@ -7,7 +7,7 @@ import { hasCode, SpiffeError } from '../../../common/errors/spiffe-error.ts';
 import { meshService } from '../../../common/rpc/services/server-mesh.ts';
 import type { QuerySpec } from '../../../mesh/query/mesh-query.ts';
 import type { MeshView } from '../../mesh/mesh-view.ts';
-import { blocksAround } from '../../mesh/policy/blocks.ts';
+import { blocksAround, blockText } from '../../mesh/policy/blocks.ts';
 import { checkDrafts } from '../../mesh/policy/check-drafts.ts';
 import { enforcementReport } from '../../mesh/policy/enforcement-report.ts';
 import { podMessages } from '../../mesh/report/pod-messages.ts';
@@ -53,10 +53,15 @@ export async function answerNamespace(
 function forNamespace(connections: ReturnType<typeof listConnections>, namespace: string) {
   return connections.flatMap((one) => {
     if (isIn(one.to.name, namespace)) return one;
-    const policy = one.policy && {
-      ...one.policy,
-      message: "the called namespace's team can see why",
-    };
+    const isBlock = [one.from, one.to].some(
+      (end) => one.policy?.message === blockText(end.spiffe_id),
+    );
+    const policy = isBlock
+      ? one.policy
+      : one.policy && {
+          ...one.policy,
+          message: "the called namespace's team can see why",
+        };
     return isIn(one.from.name, namespace) ? { ...one, policy } : [];
   });
 }

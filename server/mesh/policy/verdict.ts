@@ -136,6 +136,8 @@ export function judgeConnection(
 ): PolicyVerdict | undefined {
   const { to, outcome } = connection;
   if (!['mtls', 'plain', 'denied', 'would_deny'].includes(outcome)) return undefined;
+  if (mesh.callers.blocked.has(to.spiffe_id))
+    return { outcome: 'denied', message: blockText(to.spiffe_id) };
   const pod = mesh.objects.pods.get(to.name) ?? findStoredPod(mesh, stableName(to.workload));
   return pod && judgeCall(mesh, pod, accessOf(connection));
 }
