@@ -1,4 +1,4 @@
-import { plainAccess } from '../../mesh/report/pod-mesh-status.ts';
+import { plainAccessNow } from '../../mesh/report/pod-messages.ts';
 import { explainPod } from '../../registrar/report/explain-pod.ts';
 import type { Section, Sheet } from '../sheet.ts';
 import { toneOfReason, type Survey } from '../survey/survey.ts';
@@ -36,6 +36,7 @@ export function workload(survey: Survey, pageQuery: PageQuery): Sheet | undefine
   const [worst] = pods;
   if (worst === undefined) return undefined;
   const { cluster, pod, meshPod } = worst;
+  const mesh = survey.sources.meshes.find(({ name }) => name === cluster.name);
   const ids = new Set(pods.flatMap((one) => one.ids));
   const calls = survey.calls.filter(({ from, to }) =>
     [from, to].some((end) => typeof end !== 'string' && end.id === pageQuery.id),
@@ -53,7 +54,7 @@ export function workload(survey: Survey, pageQuery: PageQuery): Sheet | undefine
       ['Kind', pageQuery.id.split('/').at(-2) ?? ''],
       ['Namespace', link('namespace', worst.namespace, pod.namespace)],
       ['Registered as', lines([...ids].map(identityLink))],
-      ['Accepts plaintext on', meshPod ? plainAccess(meshPod) || 'no port' : ''],
+      ['Accepts plaintext on', mesh && meshPod ? plainAccessNow(mesh, meshPod) || 'no port' : ''],
       [
         'Labels',
         lines(

@@ -126,7 +126,7 @@ function unread(detail: string): Problem {
     stops: 'none',
     what: unreadLog,
     detail,
-    fix: "let the server get pods/log in Sigil's namespace, as the chart does, and finish any upgrade of spiffe-csi-driver",
+    fix: "if the node is up, let the server get pods/log in Sigil's namespace, as the chart does, and finish any upgrade of spiffe-csi-driver",
   };
 }
 

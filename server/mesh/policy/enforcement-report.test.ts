@@ -27,8 +27,12 @@ test('mesh policy status is enforced only while every sidecar has the present po
       waiting,
       policies: [{ name: 'orders', mode: 'Enforce', reason: 'Pending' }],
     });
+    const open = async () =>
+      /plaintext clients: (\d)/.exec((await run('mesh status $SOCKET')).out)?.[1];
+    assert.equal(await open(), '3');
     accept();
     assert.equal((await status())['enforced'], true);
+    assert.equal(await open(), '2');
     cluster.delete(meshPoliciesPath(''), 'shop/orders');
     await apply();
     assert.deepEqual(await status(), {

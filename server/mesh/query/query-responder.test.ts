@@ -79,3 +79,11 @@ for (const [what, answer, error] of [
     await clock.advance(1);
     assert.match(JSON.stringify(bodies), error);
   });
+
+test('QueryResponder pauses a namespace for at most 18 seconds after an answer that waited', async (t) => {
+  const { clock, writes } = start(t, ['shop/a', 'shop/b'], (own) =>
+    own.sleep(8_000, t.signal).then(() => new Uint8Array()),
+  );
+  await clock.advance(35_000);
+  assert.equal(writes.at(-1), '34 answer shop/b');
+});

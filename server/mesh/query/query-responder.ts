@@ -33,7 +33,7 @@ interface Query {
 
 /**
  * Handles one query at a time, and keeps only the names of the others. After each answer its namespace waits nine times as
- * long as the answer took, so that no namespace gets more than a tenth of the server's time.
+ * long as the answer took, so that it gets about a tenth of the server's time at most.
  */
 export class QueryResponder {
   readonly #options: ResponderOptions;
@@ -155,10 +155,12 @@ export class QueryResponder {
       const nowMs = clock.monotonic();
       for (const [other, untilMs] of this.#pausedUntilMs)
         if (untilMs < nowMs - keptMs) this.#pausedUntilMs.delete(other);
-      this.#pausedUntilMs.set(namespace, nowMs + 9 * (nowMs - startedMs));
+      this.#pausedUntilMs.set(namespace, nowMs + Math.min(9 * (nowMs - startedMs), maxPauseMs));
     }
   }
 }
 
 /** How long an answer can be read. Only the server deletes a query, so this also limits their rate. */
 const keptMs = 10_000;
+/** An answer that took longer has mostly waited, as for the log of a dead node. The next query must not time out for that. */
+const maxPauseMs = 18_000;

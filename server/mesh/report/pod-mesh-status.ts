@@ -111,7 +111,7 @@ export function wantedMode({ namespaces }: ObjectsView, pod: Pod): MeshMode | un
 }
 
 /** Describes the ports on which a pod accepts plaintext, by its mode and by these policies; empty if there are none. */
-export function plainAccess(pod: Pod, policies: readonly Policy[] = []): string {
+export function plainAccess(pod: Pod, policies: readonly Policy[]): string {
   return describePorts(new PodAccess(pod, policies).plaintextPorts);
 }
 

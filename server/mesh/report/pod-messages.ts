@@ -24,7 +24,7 @@ export async function podMessages(mesh: MeshView, namespace: string) {
       wanted_mode: wantedMode(mesh.objects, pod) ?? '',
       mode: pod.sidecar?.mode ?? '',
       spiffe_ids: mesh.objects.idsOf(pod),
-      accepts_plain: plainAccess(pod),
+      accepts_plain: plainAccessNow(mesh, pod),
       unprotected_ports: unprotectedPorts(mesh.objects, pod),
       // An older report is about an earlier pod of the same name.
       hides_client_address:
@@ -38,6 +38,11 @@ export async function podMessages(mesh: MeshView, namespace: string) {
         ...((pod.sidecar && losses.get(pod.node)) ?? []).map((loss) => `on its node, ${loss}`),
       ].join('; '),
     }));
+}
+
+/** Policies close a port only once they are known to hold. */
+export function plainAccessNow(mesh: MeshView, pod: Pod): string {
+  return plainAccess(pod, findPolicyWarning(mesh, pod) ? [] : mesh.policies.of(pod.namespace));
 }
 
 function findPolicyWarning({ policies, sidecars }: MeshView, pod: Pod): string | undefined {
