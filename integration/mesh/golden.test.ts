@@ -69,3 +69,13 @@ function withServedResources(golden: GoldenPod): string {
             .resource,
   );
 }
+
+test('no set of the rules makes Linux allocate a large hash table in each pod', () => {
+  const script = readFileSync(new URL('../../mesh/cni/sigil-redirect', import.meta.url), 'utf8');
+  const sizes = [...script.matchAll(/; size (\d+);/g)].map(([, size]) => Number(size));
+  assert.ok(sizes.length > 0);
+  assert.deepEqual(
+    sizes.filter((size) => size % 65_536 > 1_024),
+    [],
+  );
+});

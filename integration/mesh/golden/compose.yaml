@@ -81,14 +81,14 @@ rules:
   - = exclusions/sigil/chain as_client
   - = strict/sigil/chain leaving
   - = strict/sigil/chain to_sidecar
-  - set has_sent { typeof ct id; flags dynamic, timeout; timeout 150ms; size 65535; }
+  - set has_sent { typeof ct id; flags dynamic, timeout; timeout 150ms; size 65536; }
   - |-
     chain delay_reset {
     tcp flags & rst != 0 ct id @has_sent drop
     tcp flags & psh != 0 update @has_sent { ct id }
     }
-  - set unmarked4 { type ipv4_addr; flags dynamic, timeout; timeout 1d; size 65535; }
-  - set unmarked6 { type ipv6_addr; flags dynamic, timeout; timeout 1d; size 65535; }
+  - set unmarked4 { type ipv4_addr; flags dynamic, timeout; timeout 1d; size 65536; }
+  - set unmarked6 { type ipv6_addr; flags dynamic, timeout; timeout 1d; size 65536; }
   - = strict/sigil/chain inbound
   - |-
     chain inspected {

@@ -91,14 +91,14 @@ rules:
     ct state new tcp flags & (syn | ack) != syn drop
     }
   - = strict/sigil/chain to_sidecar
-  - set has_sent { typeof ct id; flags dynamic, timeout; timeout 150ms; size 65535; }
+  - set has_sent { typeof ct id; flags dynamic, timeout; timeout 150ms; size 65536; }
   - |-
     chain delay_reset {
     tcp flags & rst != 0 ct id @has_sent drop
     tcp flags & psh != 0 update @has_sent { ct id }
     }
-  - set unmarked4 { type ipv4_addr; flags dynamic, timeout; timeout 1d; size 65535; }
-  - set unmarked6 { type ipv6_addr; flags dynamic, timeout; timeout 1d; size 65535; }
+  - set unmarked4 { type ipv4_addr; flags dynamic, timeout; timeout 1d; size 65536; }
+  - set unmarked6 { type ipv6_addr; flags dynamic, timeout; timeout 1d; size 65536; }
   - |-
     chain inbound {
     type nat hook prerouting priority -101
@@ -158,8 +158,8 @@ rules:
 - name: sigil_guard
   parts:
   - table inet sigil_guard; delete table inet sigil_guard; table inet sigil_guard {
-  - set blocked4 { type ipv4_addr; flags dynamic, timeout; timeout 30s; size 65535; }
-  - set blocked6 { type ipv6_addr; flags dynamic, timeout; timeout 30s; size 65535; }
+  - set blocked4 { type ipv4_addr; flags dynamic, timeout; timeout 30s; size 65536; }
+  - set blocked6 { type ipv6_addr; flags dynamic, timeout; timeout 30s; size 65536; }
   - set enforced { type inet_proto; flags dynamic; size 8; }
   - = strict/sigil_guard/chain sending
   - = strict/sigil_guard/chain receiving

@@ -747,14 +747,14 @@ rules:
     ct direction reply ct original ip6 saddr ::1 ct status dnat goto delay_reset
     ct direction original ct status dnat tcp dport 15001 goto delay_reset
     }
-  - set has_sent { typeof ct id; flags dynamic, timeout; timeout 150ms; size 65535; }
+  - set has_sent { typeof ct id; flags dynamic, timeout; timeout 150ms; size 65536; }
   - |-
     chain delay_reset {
     tcp flags & rst != 0 ct id @has_sent drop
     tcp flags & psh != 0 update @has_sent { ct id }
     }
-  - set unmarked4 { type ipv4_addr; flags dynamic, timeout; timeout 1d; size 65535; }
-  - set unmarked6 { type ipv6_addr; flags dynamic, timeout; timeout 1d; size 65535; }
+  - set unmarked4 { type ipv4_addr; flags dynamic, timeout; timeout 1d; size 65536; }
+  - set unmarked6 { type ipv6_addr; flags dynamic, timeout; timeout 1d; size 65536; }
   - |-
     chain inbound {
     type nat hook prerouting priority -101
@@ -817,8 +817,8 @@ rules:
 - name: sigil_guard
   parts:
   - table inet sigil_guard; delete table inet sigil_guard; table inet sigil_guard {
-  - set blocked4 { type ipv4_addr; flags dynamic, timeout; timeout 30s; size 65535; }
-  - set blocked6 { type ipv6_addr; flags dynamic, timeout; timeout 30s; size 65535; }
+  - set blocked4 { type ipv4_addr; flags dynamic, timeout; timeout 30s; size 65536; }
+  - set blocked6 { type ipv6_addr; flags dynamic, timeout; timeout 30s; size 65536; }
   - set enforced { type inet_proto; flags dynamic; size 8; }
   - |-
     chain sending {
@@ -895,9 +895,9 @@ rules:
 - name: sigil_failures
   parts:
   - table inet sigil_failures; delete table inet sigil_failures; table inet sigil_failures {
-  - set open_ip { type ipv4_addr . inet_service; flags dynamic, timeout; timeout 1s; size 65535; }
-  - set asked_ip { type ipv4_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 65535; }
-  - set answered_ip { type ipv4_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 65535; }
+  - set open_ip { type ipv4_addr . inet_service; flags dynamic, timeout; timeout 1s; size 65536; }
+  - set asked_ip { type ipv4_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 65536; }
+  - set answered_ip { type ipv4_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 65536; }
   - |-
     chain leaving_ip {
     type filter hook output priority -301
@@ -929,9 +929,9 @@ rules:
     notrack
     tcp flags & syn == syn tcp ackseq set tcp ackseq ^ RANDOM update @answered_ip { ip saddr . tcp sport . tcp dport }
     }
-  - set open_ip6 { type ipv6_addr . inet_service; flags dynamic, timeout; timeout 1s; size 65535; }
-  - set asked_ip6 { type ipv6_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 65535; }
-  - set answered_ip6 { type ipv6_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 65535; }
+  - set open_ip6 { type ipv6_addr . inet_service; flags dynamic, timeout; timeout 1s; size 65536; }
+  - set asked_ip6 { type ipv6_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 65536; }
+  - set answered_ip6 { type ipv6_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 65536; }
   - |-
     chain leaving_ip6 {
     type filter hook output priority -301
