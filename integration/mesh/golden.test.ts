@@ -1,7 +1,7 @@
 // Gives the configuration of the golden files to the real Envoy and nft. `npm run check` compares it with the files.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { machineFiles, redirectCommand } from '../../mesh/vm/machine-files.ts';
