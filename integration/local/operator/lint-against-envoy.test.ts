@@ -15,7 +15,6 @@ import { openssl } from '../../../testkit/pki/openssl.ts';
 import { createTestCa } from '../../../testkit/pki/test-ca.ts';
 import { startAgent } from '../../harness/agent.ts';
 import { eventually, when } from '../../harness/poll.ts';
-import { accepts } from '../../harness/programs.ts';
 import { startServer } from '../../harness/server.ts';
 import { Workspace } from '../../harness/workspace.ts';
 
@@ -211,18 +210,16 @@ async function judge(change: Change, seed: number) {
   const { findings, warnings } = lintEnvoyConfig(text, { socketPath: agent.socketPath, readFile });
   const flags = ['-c', write('envoy.yaml', text), '--disable-hot-restart', '--concurrency', '1'];
   const envoy = workspace.start('envoy', [envoyBinary(), ...flags]);
-  await eventually('Envoy starts or exits', async () =>
-    when(Boolean(envoy.exit) || (await accepts(port))),
+  const admits = (peer: object) =>
+    change.upstream
+      ? reaches(port, peerPort, peer)
+      : echoes(connect({ host: '127.0.0.1', port, rejectUnauthorized: false, ...peer }));
+  // An open port alone does not show that a refusal is about the peer.
+  await eventually('Envoy admits the right peer or exits', async () =>
+    when(Boolean(envoy.exit) || (await admits(peers.right))),
   );
   const admitted: string[] = [];
-  for (const [name, peer] of Object.entries(peers)) {
-    if (
-      await (change.upstream
-        ? reaches(port, peerPort, peer)
-        : echoes(connect({ host: '127.0.0.1', port, rejectUnauthorized: false, ...peer })))
-    )
-      admitted.push(name);
-  }
+  for (const [name, peer] of Object.entries(peers)) if (await admits(peer)) admitted.push(name);
   const failure = envoy.exit ? envoy.output.slice(-600) : undefined;
   await envoy.stop('SIGKILL');
   return { admitted, failure, warnings, rules: [...new Set(findings.map(({ rule }) => rule))] };
