@@ -164,11 +164,18 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
     });
   });
 
-  /** Removes the release, its data and the applications. */
-  const removeAll = () =>
-    follow(`kubectl -n sigil-example delete deployments --all --cascade=foreground
-      helm uninstall sigil -n sigil --ignore-not-found --cascade foreground --wait
-      kubectl -n sigil delete --ignore-not-found pvc/data-sigil-server-0 configmap/sigil-identity`);
+  /** Removes the release, its data and the applications. Helm's own --wait can give up early, while a workload still terminates. */
+  async function removeAll(): Promise<void> {
+    await follow(`kubectl -n sigil-example delete deployments --all --cascade=foreground
+      helm uninstall sigil -n sigil --ignore-not-found --cascade foreground`);
+    const left = 'kubectl get all,csidrivers -A -l app.kubernetes.io/managed-by=Helm -o name';
+    await eventually("the release's workloads are gone", async () =>
+      when((await list(left)).length === 0),
+    );
+    await follow(
+      'kubectl -n sigil delete --ignore-not-found pvc/data-sigil-server-0 configmap/sigil-identity',
+    );
+  }
 
   test(
     'an upgrade from the previous release, and the rollback over its database schema, keep the CA and lose no request',
