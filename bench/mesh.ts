@@ -229,7 +229,7 @@ for _ in range(51):
 
 /**
  * Prints the CPU of the whole machine, the kernel's included, as a ratio to that of the same sidecars with the rules of 0.4.
- * A second pair with those rules shows the noise.
+ * A second pair with those rules shows the noise. One run varies by more than the rules cost, so a round has ten short ones.
  */
 async function rules(): Promise<void> {
   const pairs = [
@@ -241,29 +241,32 @@ async function rules(): Promise<void> {
     await pairOf('rules of 0.4 again', { rules: '0.4' }),
   ];
   const busyMs = () => sum(cpus().map(({ times }) => performance.now() - times.idle));
-  const ratios: Record<string, Record<string, number>> = {};
+  const ratios: Record<string, Record<string, string>> = {};
   for (const [title, path, ...args] of [
-    ['kept connections', '/', '-n', '10000'],
-    ['new connections', '/', '-n', '500', '-H', 'connection: close'],
-    ['bulk', '/bulk', '-n', '16'],
+    ['kept connections', '/', '-n', '3000'],
+    ['new connections', '/', '-n', '160', '-H', 'connection: close'],
+    ['bulk', '/bulk', '-n', '8'],
   ] as const) {
-    const rounds: number[][] = [];
-    // The first round warms up.
-    for (let round = 0; round <= Number(values.rounds); round++) {
+    const runs: number[][] = [];
+    // The first run warms up. The order alternates, so that no pair gains from its place.
+    for (let run = 0; run <= 10 * Number(values.rounds); run++) {
       const used = [];
-      for (const pair of pairs) {
+      for (const pair of run % 2 ? pairs : pairs.toReversed()) {
         const before = busyMs();
         await runLoad(pair, path, ['-c', '8', ...args]);
-        used.push(busyMs() - before);
+        used[pairs.indexOf(pair)] = busyMs() - before;
       }
-      if (round > 0) rounds.push(used);
+      if (run > 0) runs.push(used);
     }
     for (const [at, { name }] of pairs.entries()) {
-      const percents = rounds.map((used) => (100 * Number(used[at])) / Number(used[0]));
-      (ratios[name] ??= {})[title] = quantile(percents, 0.5);
+      const logs = runs.map((used) => Math.log(Number(used[at]) / Number(used[0])));
+      const mean = sum(logs) / logs.length;
+      const error = Math.hypot(...logs.map((one) => one - mean)) / logs.length;
+      (ratios[name] ??= {})[title] =
+        `${(100 * Math.exp(mean)).toFixed(1)} ± ${(200 * error).toFixed(1)}`;
     }
   }
-  console.log(`CPU of the machine in % of the first row, medians of ${values.rounds} rounds`);
+  console.log('CPU of the machine in % of the first row: geometric means ± two standard errors');
   console.table(ratios);
   for (const one of pairs.flatMap(({ sidecars }) => sidecars)) one.stop();
 }
