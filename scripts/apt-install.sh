@@ -7,7 +7,10 @@ here=$(dirname "${BASH_SOURCE[0]}")
 export PATH="$PATH:/usr/sbin" DEBIAN_FRONTEND=noninteractive
 missing=()
 for pair in "$@"; do
-  [[ $pair == /* && -e ${pair%:*} ]] || command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}")
+  found=$(command -v "${pair%:*}" || true)
+  # Debian has a dynamic BusyBox by default, which cannot run in an image or initrd without libc.
+  if [[ $pair == *-static ]] && ldd "$found" &>/dev/null; then found=''; fi
+  [[ -n $found || ($pair == /* && -e ${pair%:*}) ]] || missing+=("${pair#*:}")
 done
 [ ${#missing[@]} != 0 ] || exit 0
 bash "$here/may-install.sh" "${missing[*]}"

@@ -93,12 +93,16 @@ install_engine() {
   echo "setup-docker: installing the packages of Docker" >&2
   # Its service must not start: the engine runs for the command only.
   local policy=/usr/sbin/policy-rc.d
-  [ -e "$policy" ] || printf '#!/bin/sh\nexit 101\n# setup-docker\n' >"$policy"
-  chmod +x "$policy"
-  bash "$(dirname "${BASH_SOURCE[0]}")/apt-install.sh" "${tools[@]}"
-  # Debian 13 has the client in a package of its own.
-  bash "$(dirname "${BASH_SOURCE[0]}")/apt-install.sh" docker:docker-cli
-  if grep -q '^# setup-docker$' "$policy"; then rm "$policy"; fi
+  (
+    if [ ! -e "$policy" ]; then
+      trap 'rm -f "$policy"' EXIT
+      printf '#!/bin/sh\nexit 101\n' >"$policy"
+      chmod +x "$policy"
+    fi
+    bash "$(dirname "${BASH_SOURCE[0]}")/apt-install.sh" "${tools[@]}"
+    # Debian 13 has the client in a package of its own.
+    bash "$(dirname "${BASH_SOURCE[0]}")/apt-install.sh" docker:docker-cli
+  )
 }
 
 write_control() {

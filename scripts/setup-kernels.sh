@@ -9,8 +9,9 @@ cache="${XDG_CACHE_HOME:-${HOME:?HOME or XDG_CACHE_HOME must be set}/.cache}/sig
 mkdir -p "$cache"
 exec 9>"$cache/.lock"
 flock 9
+# The guest starts its own Docker engine from this machine's programs, and has no network to install slirp4netns from.
 bash "$here/apt-install.sh" qemu-system-x86_64:qemu-system-x86 busybox:busybox-static systemctl:systemd dbus-daemon:dbus mkfs.ext4:e2fsprogs \
-  /usr/share/keyrings/debian-archive-keyring.gpg:debian-archive-keyring
+  slirp4netns /usr/share/keyrings/debian-archive-keyring.gpg:debian-archive-keyring
 
 for pair in 5.10:bullseye 6.1:bookworm 6.1-containers:bookworm; do
   version=${pair%:*}
