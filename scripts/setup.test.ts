@@ -56,3 +56,9 @@ test('the last line of a run names the peer that its tests lacked', () => {
   assert.equal(status, 1);
   assert.equal(stderr.trim().split('\n').at(-1), 'Helm is missing. Run: npm run setup console');
 });
+
+test('a dynamic program does not count as its static package', () => {
+  const env = { npm_lifecycle_event: 'test:platforms' };
+  assert.equal(bash('apt-install.sh bash /etc/passwd:base-passwd', env).status, 0);
+  assert.match(bash('apt-install.sh bash:bash-static', env).stderr, /^bash-static is missing/);
+});
