@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readPage } from '../harness/page.ts';
@@ -12,6 +13,19 @@ const restartAgents = `kubectl -n sigil rollout restart daemonset/sigil-agent
   kubectl -n sigil rollout status daemonset/sigil-agent --timeout=300s`;
 /** Longer than the lifetime of every X509-SVID, and of an agent's connection. */
 const outageMs = 200_000;
+
+/** Without the database, a team still learns why a call is denied, and no report that needs the database passes. */
+async function assertTeamReports(drill: Drill): Promise<void> {
+  const kubeconfig = join(drill.sigil.cluster.folder, 'team.kubeconfig');
+  await drill.sh(`kubectl -n shop create rolebinding team --clusterrole view --user team
+    kubectl config view --raw --flatten --minify -o json | jq '.users[0].user.as = "team"' >'${kubeconfig}'`);
+  const ask = (words: string) =>
+    drill.sh(`KUBECONFIG='${kubeconfig}' sigil ${words} -n shop 2>&1 || echo FAILED`);
+  assert.match(await ask('status'), /blocked-.* is blocked/);
+  assert.match(await ask('explain dropped orders'), /no rule of policy shop\/orders/);
+  for (const words of ['policy suggest', 'policy status'])
+    assert.match(await ask(words), /its database now[^]*FAILED/);
+}
 
 suite('servers on PostgreSQL', { skip, timeout: 2_400_000 }, () => {
   let drill: Drill;
@@ -56,6 +70,7 @@ suite('servers on PostgreSQL', { skip, timeout: 2_400_000 }, () => {
         await drill.sh('kubectl -n shop get meshpolicies -o yaml'),
         /AgentDisconnected/,
       );
+      await assertTeamReports(drill);
       await drill.sh('kubectl -n database scale deployment postgres --replicas=1');
     });
   });
