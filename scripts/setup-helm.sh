@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # Prints the path of Helm, which renders and tests the chart. Installs conda-forge's build into a per-user cache if
 # micromamba is available, and otherwise builds the Go module.
+#
+#   setup-helm.sh [3]     with 3: Helm 3, for the tests of what its users do
 set -euo pipefail
 
-version=4.2.0
+if [ "${1:-}" = 3 ]; then version=3.19.0; else version=4.2.0; fi
 cache="${XDG_CACHE_HOME:-${HOME:?HOME or XDG_CACHE_HOME must be set}/.cache}/sigil/helm"
 binary="$cache/$version/helm"
 
@@ -20,7 +22,7 @@ if [ ! -x "$binary" ]; then
       micromamba create --quiet --yes --prefix "$staging/helm" --channel conda-forge "kubernetes-helm=$version" >&2; }; then
       command -v go >/dev/null || { echo "setup-helm: micromamba or Go is needed to get Helm" >&2; exit 1; }
       echo "setup-helm: building Helm $version; this takes minutes" >&2
-      GOBIN="$staging/helm/bin" GOFLAGS=-buildvcs=false CGO_ENABLED=0 go install "helm.sh/helm/v4/cmd/helm@v$version" >&2
+      GOBIN="$staging/helm/bin" GOFLAGS=-buildvcs=false CGO_ENABLED=0 go install "helm.sh/helm/v${version%%.*}/cmd/helm@v$version" >&2
     fi
     mv "$staging/helm/bin/helm" "$binary"
   fi
