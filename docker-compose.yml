@@ -28,7 +28,7 @@ x-server: &server
       condition: service_healthy
       # Only with the profile postgres.
       required: false
-  image: ${SIGIL_SERVER_IMAGE:-sigil-server:0.5.0}
+  image: ${SIGIL_SERVER_IMAGE:-sigil-server:0.6.0}
   build:
     context: .
     target: server
@@ -80,7 +80,7 @@ services:
   # Prints the link that signs you in: `docker compose logs console`.
   console:
     <<: *defaults
-    image: ${SIGIL_SERVER_IMAGE:-sigil-server:0.5.0}
+    image: ${SIGIL_SERVER_IMAGE:-sigil-server:0.6.0}
     read_only: true
     init: true
     # On the machine's own loopback it can step aside when its port is taken; a published port would fail the start.
@@ -97,7 +97,7 @@ services:
   # Hands the agent a join token and the trust bundle, and registers compose/entries.json. Ends when that is done.
   register:
     <<: *defaults
-    image: ${SIGIL_SERVER_IMAGE:-sigil-server:0.5.0}
+    image: ${SIGIL_SERVER_IMAGE:-sigil-server:0.6.0}
     restart: 'no'
     entrypoint: ['node', '/compose/register.mjs']
     command: []
@@ -115,7 +115,7 @@ services:
 
   agent:
     <<: *defaults
-    image: ${SIGIL_AGENT_IMAGE:-sigil-agent:0.5.0}
+    image: ${SIGIL_AGENT_IMAGE:-sigil-agent:0.6.0}
     build:
       context: .
       target: agent

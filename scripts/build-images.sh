@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the images of docker-compose.yml with the Docker engine at hand:
 #
-#   build-images.sh [NAME …]     of: sigil (server and agent) release (both, of 0.2 to 0.4) node envoy mariadb postgres prometheus spire
+#   build-images.sh [NAME …]     of: sigil (server and agent) release (both, of 0.2 to 0.5) node envoy mariadb postgres prometheus spire
 #                                services; without names: sigil node envoy
 #
 # Server and agent come from the Dockerfile. The others have their official names and are made of Debian's and npm's
@@ -23,7 +23,7 @@ server=sigil-server:$version
 agent=sigil-agent:$version
 npm_version=11.6.2
 declare -A release_commits=([0.2.0]=eadfc6f32e7fad8a8f0f23007fa63b21e98de835 [0.3.0]=129df0ccd9b8e823a0779a6157852c5e4acc7664
-  [0.4.0]=a317bd2a6c548419788bc5ffab88fde70fd87f19)
+  [0.4.0]=a317bd2a6c548419788bc5ffab88fde70fd87f19 [0.5.0]=cf6133050bb2bedbc68e73988141d2c7bc696d97)
 
 fail() {
   echo "build-images: $*" >&2
@@ -130,6 +130,8 @@ SIGIL_0_3_SERVER_IMAGE=sigil-server:release-0.3.0
 SIGIL_0_3_AGENT_IMAGE=sigil-agent:release-0.3.0
 SIGIL_0_4_SERVER_IMAGE=sigil-server:release-0.4.0
 SIGIL_0_4_AGENT_IMAGE=sigil-agent:release-0.4.0
+SIGIL_0_5_SERVER_IMAGE=sigil-server:release-0.5.0
+SIGIL_0_5_AGENT_IMAGE=sigil-agent:release-0.5.0
 SIGIL_NODE_IMAGE=$node
 SIGIL_ENVOY_IMAGE=$envoy
 SIGIL_MARIADB_IMAGE=$mariadb

@@ -10,8 +10,8 @@ export interface SigilImages {
 }
 
 export const defaultImages = {
-  server: 'sigil-server:0.5.0',
-  agent: 'sigil-agent:0.5.0',
+  server: 'sigil-server:0.6.0',
+  agent: 'sigil-agent:0.6.0',
   envoy: envoyImage,
 };
 

@@ -21,7 +21,7 @@ export class ReleasedMesh {
     this.sigil = sigil;
   }
 
-  static async start(release: '0.2' | '0.3' | '0.4'): Promise<ReleasedMesh> {
+  static async start(release: '0.2' | '0.3' | '0.4' | '0.5'): Promise<ReleasedMesh> {
     return new ReleasedMesh(await Deployment.startLikeKubeadm([`release-${release}`]));
   }
 

@@ -34,6 +34,7 @@ export const releases: readonly Release[] = [
   { version: '0.2.0', commit: 'eadfc6f32e7fad8a8f0f23007fa63b21e98de835', schemaVersion: 7 },
   { version: '0.3.0', commit: '129df0ccd9b8e823a0779a6157852c5e4acc7664', schemaVersion: 8 },
   { version: '0.4.0', commit: 'a317bd2a6c548419788bc5ffab88fde70fd87f19', schemaVersion: 9 },
+  { version: '0.5.0', commit: 'cf6133050bb2bedbc68e73988141d2c7bc696d97', schemaVersion: 9 },
 ];
 
 /** Returns why the previous release is unavailable, or undefined. In CI a missing release is a failure, not a reason to skip. */

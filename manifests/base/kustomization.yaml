@@ -34,10 +34,10 @@ configMapGenerator:
 images:
   - name: sigil-agent
     newName: sigil.invalid/sigil-agent
-    newTag: 0.5.0
+    newTag: 0.6.0
   - name: sigil-server
     newName: sigil.invalid/sigil-server
-    newTag: 0.5.0
+    newTag: 0.6.0
 labels:
   - pairs:
       app.kubernetes.io/part-of: sigil

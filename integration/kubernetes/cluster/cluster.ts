@@ -79,6 +79,7 @@ export type Image =
   | 'release-0.2'
   | 'release-0.3'
   | 'release-0.4'
+  | 'release-0.5'
   | 'spire';
 
 export interface ClusterOptions {

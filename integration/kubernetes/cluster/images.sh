@@ -123,7 +123,7 @@ for name in "$@"; do
       archive "$name" '' from_engine release \
         sigil.invalid/sigil-server:0.1.0=SIGIL_0_2_SERVER_IMAGE sigil.invalid/sigil-agent:0.1.0=SIGIL_0_2_AGENT_IMAGE
       ;;
-    release-0.[34])
+    release-0.[345])
       minor=${name#*.}
       archive "$name" '' from_engine release \
         "sigil.invalid/sigil-server:0.$minor.0=SIGIL_0_${minor}_SERVER_IMAGE" "sigil.invalid/sigil-agent:0.$minor.0=SIGIL_0_${minor}_AGENT_IMAGE"
