@@ -31,6 +31,6 @@ export function findOutage({ metadata, status = {} }: KubeObject): string | unde
   if (condition('PodScheduled')?.status === 'False')
     return `${pod} needs a node or its volume: ${condition('PodScheduled')?.message}`;
   if (waiting?.reason?.includes('Image') === true)
-    return `${pod} cannot get its image (${waiting.reason}); run helm rollback${isStateful ? ', and then delete the pod' : ''}`;
+    return `${pod} cannot get its image (${waiting.reason}); go back to the last values that worked${isStateful ? ', and then delete the pod' : ''}`;
   return `${pod} does not run (${waiting?.reason ?? 'no container'}); see "${kubectl} logs --previous ${metadata.name}" and the pod's events`;
 }

@@ -141,7 +141,9 @@ export function readServerConfig(
     config: resolved && {
       ...resolved,
       ...(secret && {
-        stateSecret: attempts(report)('state_secret', () => resolveStateSecret(secret, plugins)),
+        stateSecret: attempts(report)('state_secret', () =>
+          resolveStateSecret(secret, resolved.trustDomain, plugins),
+        ),
       }),
       plugins,
       warnings: [...warnings, ...resolved.warnings],

@@ -57,7 +57,7 @@ export async function startCore(context: ServerContext, cache: ServerCache) {
 /** Starts the features. Each one depends only on those started before it. */
 async function start(context: ServerContext): Promise<RunningServer> {
   const { clock, lifecycle, log, pluginHost } = context;
-  const { cache, checks } = await openState(context);
+  const { cache, checks, onServing } = await openState(context);
   await guardPublishedRoot(context, cache);
   const { authority, tokens, enrollment, attestation } = await startCore(context, cache);
   const registration = startRegistration(context, cache, attestation);
@@ -91,6 +91,7 @@ async function start(context: ServerContext): Promise<RunningServer> {
   if (context.config.stateSecret !== undefined) await registrar.catchUp();
   const address = await serveFeatures(context, features, cache, authority, attestation);
   for (const feature of features) await feature.onServing?.();
+  onServing?.();
 
   return {
     address,

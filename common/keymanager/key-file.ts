@@ -19,6 +19,11 @@ interface KeyFile {
 export function readKeyFile(path: string): KeyFile {
   const content = findFile(path);
   if (content === undefined) return { pairs: new Map(), otherMembers: {} };
+  return parseKeyFile(path, content.toString('utf8'));
+}
+
+/** Parses the content of a key file. `path` is only for the message of STORAGE_CORRUPT. */
+export function parseKeyFile(path: string, content: string): KeyFile {
   const { keys, ...otherMembers } = parseObject(path, content);
   if (!isJsonObject(keys)) throw corrupt(path, 'has no "keys" object');
   const pairs = Object.entries(keys).map(
@@ -41,10 +46,10 @@ export function encodeKeyFile(
   return JSON.stringify(members, undefined, '\t');
 }
 
-function parseObject(path: string, content: Buffer): Record<string, unknown> {
+function parseObject(path: string, content: string): Record<string, unknown> {
   let parsed: unknown;
   try {
-    parsed = JSON.parse(content.toString('utf8'));
+    parsed = JSON.parse(content);
   } catch {
     // Drop the cause: V8's message quotes the text around the error, which is key material.
     throw corrupt(path, 'is not JSON; it may be truncated');

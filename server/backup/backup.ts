@@ -22,7 +22,7 @@ import {
 } from './manifest.ts';
 import type { Places } from './places.ts';
 
-interface BackupOptions {
+export interface BackupOptions {
   readonly places: Places;
   /** The folder to create. It must not exist. */
   readonly output: string;

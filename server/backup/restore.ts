@@ -13,7 +13,6 @@ import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { syncFile } from '../../common/files/atomic-file.ts';
 import { makeFolder } from '../../common/files/make-folder.ts';
 import {
-  findCaExpiryMs,
   forgetTokens,
   holdDatabase,
   inspectDatabase,
@@ -21,8 +20,10 @@ import {
 } from '../datastore/sqlite/copy.ts';
 import { restoringPathOf } from '../datastore/sqlite/database-path.ts';
 import { lockForServer } from '../datastore/sqlite/server-lock.ts';
+import { findCaExpiryMs } from './authorities.ts';
 import { databaseName, identifierName, keysName, readManifest, type Manifest } from './manifest.ts';
 import type { Places } from './places.ts';
+import { findUndone, keepBlocksAndBans, type Undone } from './undone.ts';
 
 export interface RestoreOptions {
   readonly places: Pick<Places, 'trustDomain' | 'databasePath' | 'keysPath' | 'identifierPath'>;
@@ -30,6 +31,8 @@ export interface RestoreOptions {
   readonly input: string;
   /** Moves existing files aside instead of failing. */
   readonly force: boolean;
+  /** Carries over the blocks and bans that were made since the backup. `version` is the program's. */
+  readonly keepBlocks?: { readonly version: string } | undefined;
   readonly clock: Clock;
 }
 
@@ -40,8 +43,33 @@ export interface Restored {
   readonly forgottenTokens: number;
   /** Enrollment profiles in force that have a replay limit. */
   readonly replayLimits: number;
+}
+
+/** What a restore would do. */
+export interface RestorePreview {
   /** When the last CA of the backup expires; undefined if it has none. */
   readonly caExpiryMs: number | undefined;
+  /** Undefined if no present state can be read. */
+  readonly undone: Undone | undefined;
+}
+
+/**
+ * Checks a backup, and compares it with the SQLite database that it would replace, if there is one.
+ * Changes nothing. Throws FAILED_PRECONDITION and STORAGE_CORRUPT.
+ */
+export function previewRestore(
+  places: { readonly trustDomain: Places['trustDomain']; readonly databasePath?: string },
+  input: string,
+  clock: Clock,
+): RestorePreview {
+  const { trustDomain, databasePath } = places;
+  checkClock(check(trustDomain, input), clock);
+  const backup = join(input, databaseName);
+  const caExpiryMs = findCaExpiryMs(backup);
+  if (databasePath === undefined) return { caExpiryMs, undone: undefined };
+  // An interrupted restore has put the database aside, and its own copy has what it carried over.
+  const present = existsSync(databasePath) ? databasePath : restoringPathOf(databasePath);
+  return { caExpiryMs, undone: findUndone({ backup, present }, trustDomain, clock.now()) };
 }
 
 /**
@@ -53,7 +81,7 @@ export interface Restored {
  */
 export function restoreBackup(options: RestoreOptions): Restored {
   const { places, input, force, clock } = options;
-  const manifest = check(places, input);
+  const manifest = check(places.trustDomain, input);
   checkClock(manifest, clock);
   const { databasePath, keysPath } = places;
   const restoring = restoringPathOf(databasePath);
@@ -72,7 +100,10 @@ export function restoreBackup(options: RestoreOptions): Restored {
   // Keep servers from starting while the database is being replaced.
   const lock = lockForServer(databasePath, 'stop it first');
   try {
-    const replaced = withDatabaseHeld(databasePath, () => prepare(options, manifest, restoring));
+    const undone = options.keepBlocks && previewRestore(places, input, clock).undone;
+    const replaced = withDatabaseHeld(databasePath, () =>
+      prepare(options, manifest, restoring, undone),
+    );
     renameSync(restoring, databasePath);
     syncFile(dirname(databasePath));
     return { manifest, ...replaced };
@@ -93,16 +124,20 @@ function withDatabaseHeld<T>(databasePath: string, work: () => T): T {
 
 /** Copies the database before moving anything. Afterwards only its final rename remains. */
 function prepare(
-  { places, input, clock }: RestoreOptions,
+  { places, input, clock, keepBlocks }: RestoreOptions,
   manifest: Manifest,
   restoring: string,
+  undone: Undone | undefined,
 ): Omit<Restored, 'manifest'> {
-  const forgotten = installFile(join(input, databaseName), restoring, (path) => ({
-    forgottenTokens: forgetTokens(path),
-    replayLimits: noteRestore(path, clock.now() + clockSkewMs),
-    caExpiryMs: findCaExpiryMs(path),
-  }));
   const nowMs = clock.now();
+  const forgotten = installFile(join(input, databaseName), restoring, (path) => {
+    if (keepBlocks !== undefined && undone !== undefined)
+      keepBlocksAndBans(path, undone, { codeVersion: keepBlocks.version, nowMs });
+    return {
+      forgottenTokens: forgetTokens(path),
+      replayLimits: noteRestore(path, nowMs + clockSkewMs),
+    };
+  });
   const putAside = [
     ...installKeys(input, manifest, places, nowMs),
     ...moveAside(databaseFiles(places.databasePath), nowMs),
@@ -156,12 +191,12 @@ function checkClock({ created_at }: Manifest, clock: Clock): void {
   );
 }
 
-function check(places: RestoreOptions['places'], input: string): Manifest {
+function check(trustDomain: Places['trustDomain'], input: string): Manifest {
   const manifest = readManifest(input);
-  if (manifest.trust_domain !== places.trustDomain) {
+  if (manifest.trust_domain !== trustDomain) {
     throw new SpiffeError(
       'FAILED_PRECONDITION',
-      `the backup is of trust domain ${JSON.stringify(manifest.trust_domain)}, not ${JSON.stringify(places.trustDomain)}`,
+      `the backup is of trust domain ${JSON.stringify(manifest.trust_domain)}, not ${JSON.stringify(trustDomain)}`,
     );
   }
   if (manifest.files[databaseName] === undefined) {

@@ -1,10 +1,23 @@
-import { SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { restoreBackup, type Restored, type RestoreOptions } from '../backup/restore.ts';
 import { Connection } from '../datastore/sqlite/connection.ts';
 import { migrate } from '../datastore/sqlite/migrations.ts';
 import type { StateSecrets } from './state-secrets.ts';
 
-/** Restores a backup into the data folder, and from there into the Secrets. Throws as `restoreBackup` and `save` do. */
+/** Fills the data folder with the newest state, unless that is damaged. A restore replaces it either way. */
+export async function loadIfReadable(secrets: StateSecrets, how: 'claim' | 'read'): Promise<void> {
+  try {
+    await secrets.load(how);
+  } catch (error) {
+    if (!hasCode(error, 'STORAGE_CORRUPT') && !hasCode(error, 'STORAGE_FAILED')) throw error;
+  }
+}
+
+/**
+ * Restores a backup into the data folder, and from there into the Secrets. The result continues the
+ * lineage of the replaced state, so no copy of that can win over it. Throws as `restoreBackup` and
+ * `save` do.
+ */
 export async function restoreIntoSecret(
   secrets: StateSecrets,
   options: RestoreOptions & { readonly version: string },
@@ -14,13 +27,14 @@ export async function restoreIntoSecret(
     const rule = `${secrets.label} would be overwritten: back it up, and pass -force`;
     throw new SpiffeError('ALREADY_EXISTS', rule);
   }
+  await loadIfReadable(secrets, 'claim');
   const restored = restoreBackup(options);
   const connection = new Connection(places.databasePath);
   try {
     migrate(connection, { disabled: false, codeVersion, nowMs: clock.now() });
-    await secrets.claim();
     await secrets.save(connection, 'keys');
     await secrets.saveTraffic(connection, false);
+    await secrets.noteStopped();
   } finally {
     connection.close();
   }

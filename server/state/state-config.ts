@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { PluginBlock } from '../../common/config/plugins.ts';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
+import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import { keyFilesOf, settingsOf } from '../backup/places.ts';
 import { databasePathOf, followTakeover } from '../datastore/sqlite/database-path.ts';
 
@@ -14,14 +15,18 @@ export const stateSecretSchema = z.strictObject({
 });
 
 export interface StateConfig extends z.output<typeof stateSecretSchema> {
+  readonly trustDomain: TrustDomain;
   readonly databasePath: string;
-  /** The file with the keys, or with their name in a key service. */
-  readonly keysPath: string | undefined;
+  /** The file with the keys. */
+  readonly keysPath?: string;
+  /** The file with the name of the keys in a key service. */
+  readonly identifierPath?: string;
 }
 
 /** Adds the files that the Secret replaces. Throws CONFIG_INVALID for plugins whose state it cannot hold. */
 export function resolveStateSecret(
   block: z.output<typeof stateSecretSchema>,
+  trustDomain: TrustDomain,
   plugins: readonly PluginBlock[],
 ): StateConfig {
   const { database_type: type, connection_string: text = '' } = settingsOf(plugins, 'DataStore');
@@ -30,6 +35,5 @@ export function resolveStateSecret(
     throw new SpiffeError('CONFIG_INVALID', 'needs a SQLite file as the datastore');
   if (plugins.some((one) => one.enabled && one.type === 'KeyManager' && one.name === 'memory'))
     throw new SpiffeError('CONFIG_INVALID', 'cannot keep the keys of the key manager "memory"');
-  const { keysPath, identifierPath } = keyFilesOf(plugins);
-  return { ...block, databasePath, keysPath: keysPath ?? identifierPath };
+  return { ...block, trustDomain, databasePath, ...keyFilesOf(plugins) };
 }

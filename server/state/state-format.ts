@@ -1,14 +1,16 @@
 // The values of the state Secret, and the rule for its size. Each value is JSON, compressed with Brotli.
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { schemaVersion } from '../datastore/sqlite/migrations.ts';
 import type { WriteKind } from '../datastore/sqlite/snapshot.ts';
 import type { Tables } from '../datastore/sqlite/table-rows.ts';
 
 /** The value `state`. The value `derived` holds more `Tables` of the same moment, if there is space for them. */
 export interface StoredState {
   readonly schema: number;
-  /** The content of the key manager's file. */
+  /** The files of key managers; stored-keys.ts reads and writes these two. */
   readonly keys?: string | undefined;
+  readonly keyIdentifier?: string | undefined;
   readonly tables: Tables;
 }
 
@@ -50,6 +52,23 @@ export function checkSpace(label: string, kind: WriteKind, before: number, after
 export function pack(value: unknown): Buffer {
   const params = { [constants.BROTLI_PARAM_QUALITY]: 4 };
   return brotliCompressSync(JSON.stringify(value), { params });
+}
+
+/** Returns the value `state`. Equal keys and rows give equal bytes. */
+export function packState(
+  { keys, keyIdentifier }: Pick<StoredState, 'keys' | 'keyIdentifier'>,
+  tables: Tables,
+): Buffer {
+  return pack({ schema: schemaVersion, keys, keyIdentifier, tables } satisfies StoredState);
+}
+
+/** Returns undefined for a missing or damaged value. */
+export function findUnpacked(packed: Buffer = Buffer.of()): unknown {
+  try {
+    return unpack('a value', packed);
+  } catch {
+    return undefined;
+  }
 }
 
 /** Throws STORAGE_CORRUPT, without a cause, which could quote a key. */

@@ -4,56 +4,18 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { KubeApiError } from '../../common/kube/kube-client.ts';
-import { silentLogger } from '../../common/log/logger.ts';
 import { parseSpiffeId } from '../../common/spiffe/spiffe-id.ts';
-import { noMetrics } from '../../common/telemetry/metrics.ts';
-import { bundleOf, entryOf, zetaTest } from '../../testkit/database/registration.ts';
-import { FakeClock, settle } from '../../testkit/fake-clock.ts';
+import { bundleOf, entryOf } from '../../testkit/database/registration.ts';
+import { settle } from '../../testkit/fake-clock.ts';
 import { FakeSecrets } from '../../testkit/kubernetes/fake-secrets.ts';
+import { block, blocked, startStateStorage } from '../../testkit/server/state-storage.ts';
 import { datastoreSuite } from '../../testkit/suites/datastore-suite.ts';
 import { temporaryFolder } from '../../testkit/temporary-folder.ts';
 import type { Datastore } from '../datastore/datastore.ts';
-import type { Connection } from '../datastore/sqlite/connection.ts';
 import { essentialTables, readSnapshot } from '../datastore/sqlite/snapshot.ts';
-import { openSqliteDatastore } from '../datastore/sqlite/sqlite-datastore.ts';
-import { StateSecrets } from './state-secrets.ts';
-import { StateWriter } from './state-writer.ts';
 
-/** Starts the storage of a server, as `openState` does. */
-async function start(api: FakeSecrets, folder = temporaryFolder(), env = {}) {
-  const clock = new FakeClock();
-  const [databasePath, keysPath] = [join(folder, 'db'), join(folder, 'keys')];
-  const config = {
-    namespace: 'sigil',
-    name: 'sigil-state',
-    kubeconfig_path: '',
-    databasePath,
-    keysPath,
-  };
-  const secrets = new StateSecrets(config, { env, clock, version: 'test', kubeClient: api });
-  const putAside = await secrets.load('claim');
-  writeFileSync(keysPath, '', { flag: 'a' });
-  let connection!: Connection;
-  const store = openSqliteDatastore({
-    path: databasePath,
-    disableMigration: false,
-    codeVersion: 'test',
-    nowMs: 0,
-    onOpen: (one) => (connection = one),
-  });
-  const replaced: Error[] = [];
-  const writer = new StateWriter({
-    secrets,
-    connection,
-    clock,
-    trustDomain: zetaTest,
-    log: silentLogger,
-    metrics: noMetrics,
-    onFatal: (error) => replaced.push(error),
-  });
-  await writer.refresh();
-  return { store, writer, connection, clock, folder, keysPath, putAside, replaced };
-}
+const start = (api: FakeSecrets, folder?: string, env = {}) =>
+  startStateStorage(api, { folder, env });
 
 async function setUp(t: TestContext) {
   const api = new FakeSecrets();
@@ -66,10 +28,6 @@ async function setUp(t: TestContext) {
 }
 
 const idOf = (name: string) => parseSpiffeId(`spiffe://zeta.test/${name}`);
-const block = ({ blocks }: Datastore, name: string) =>
-  blocks.create({ spiffeId: idOf(name), createdAtMs: 0, x509ExpiryMs: 0, jwtExpiryMs: 0 });
-const blocked = async ({ blocks }: Datastore) =>
-  (await blocks.list()).map(({ spiffeId }) => spiffeId.split('/').at(-1));
 const attest = ({ agents }: Datastore, name: string, canReattest = true) =>
   agents.attest(
     {
@@ -256,8 +214,9 @@ test('an empty server leaves the Secret empty, and a running one fills a new Sec
 
 test('a vanished key file does not remove the keys from the Secret', async (t) => {
   const { store, keysPath } = await setUp(t);
+  await block(store, 'a');
   rmSync(keysPath);
-  await assert.rejects(block(store, 'a'), /keys is missing/);
+  await assert.rejects(block(store, 'b'), /keys is missing/);
 });
 
 test('a damaged Secret stops the start, and stays as it is', async (t) => {

@@ -1,91 +1,132 @@
-// server/state keeps a copy of a SQLite server's state in Kubernetes Secrets, so that the server can lose its volume or
-// run without one. A transaction that changes essential rows commits only after the Secret holds it. A starting server
-// claims the Secrets, which ends the writes of its predecessor. See docs/adr/0019-state-secret.md.
-import { randomUUID } from 'node:crypto';
+// server/state keeps a copy of a SQLite server's state in Kubernetes Secrets, so that the server can
+// lose its volume or run without one. See docs/adr/0019-state-secret.md. Its invariants:
+//
+// - A transaction that changes essential rows commits only after the Secrets hold it.
+// - A starting server claims the Secrets, which ends the writes of its predecessor.
+// - Of all copies, in the Secrets and in the data folder, a server continues with the newest. Only
+//   `restore` goes back. A copy with changes that the newest lacks is kept, and never merged.
+import { randomBytes, randomUUID } from 'node:crypto';
 import { dirname } from 'node:path';
 import type { Clock } from '../../common/clock/clock.ts';
 import type { Environment } from '../../common/config/expand-env.ts';
-import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
-import { findFile } from '../../common/files/atomic-file.ts';
 import { makeFolder } from '../../common/files/make-folder.ts';
-import { KubeApiError } from '../../common/kube/kube-client.ts';
-import type { KubeObject } from '../../common/kube/kube-object.ts';
+import { silentLogger, type Logger } from '../../common/log/logger.ts';
+import { readKeyExpiries } from '../backup/authorities.ts';
 import { readRevision } from '../datastore/sqlite/changes.ts';
 import type { Connection } from '../datastore/sqlite/connection.ts';
-import { schemaVersion } from '../datastore/sqlite/migrations.ts';
 import { lockForServer } from '../datastore/sqlite/server-lock.ts';
 import { readSnapshot, type WriteKind } from '../datastore/sqlite/snapshot.ts';
-import type { Tables } from '../datastore/sqlite/table-rows.ts';
 import { clientFor } from '../publication/config-map.ts';
-import { ClaimedSecret, ReplacedError, type SecretApi, type SecretData } from './claimed-secret.ts';
-import { fillFolder, folderIdOf, isSourceOf } from './data-folder.ts';
+import { ClaimedSecret, type SecretApi, type SecretData } from './claimed-secret.ts';
+import { fillFolder, findFolderCopy, folderIdOf, recordCopy } from './data-folder.ts';
+import { Handover } from './handover.ts';
+import { SecretPair, type PairData } from './secret-pair.ts';
 import type { StateConfig } from './state-config.ts';
-import {
-  checkSpace,
-  maxSecretBytes,
-  pack,
-  unpack,
-  type StateSource,
-  type StoredState,
-} from './state-format.ts';
+import { chooseCopy, findCopy, includes, packLineage } from './state-copy.ts';
+import type { Lineage, StateCopy } from './state-copy.ts';
+import { checkSpace, findUnpacked, maxSecretBytes, pack, packState } from './state-format.ts';
+import type { StateSource, StoredState } from './state-format.ts';
+import { keyFilesIn, keysStillValid, readKeyFiles, storedKeysOf } from './stored-keys.ts';
+import type { KeyFiles } from './stored-keys.ts';
 import { findTraffic, packTraffic, trafficTables } from './stored-traffic.ts';
 
-interface StateHost {
+export interface StateHost {
   readonly env: Environment;
   readonly clock: Clock;
   readonly version: string;
-  readonly kubeClient?: SecretApi | undefined;
+  readonly log?: Logger;
+  readonly secretApi?: SecretApi;
 }
 
-/** Copies between the data folder and the two Secrets. Methods throw STORAGE_UNAVAILABLE if the API server fails. */
+/** Returns the client for the Secrets. */
+export function secretApiOf(config: StateConfig, host: Omit<StateHost, 'version'>): SecretApi {
+  return host.secretApi ?? clientFor(config.kubeconfig_path, host, timeoutMs);
+}
+
+/** Copies between the data folder and the Secrets. Methods throw STORAGE_UNAVAILABLE if the API server fails. */
 export class StateSecrets {
+  /** When the last private key expires that the Secrets hold for an earlier key manager. */
+  earlierKeysUntilMs: number | undefined;
+  /** The size of the essential state in the Secrets. */
+  stateBytes = 0;
   readonly #config: StateConfig;
   readonly #host: StateHost;
-  readonly #api: SecretApi;
+  readonly #log: Logger;
   readonly #holder: string;
-  readonly #state: ClaimedSecret;
+  readonly #pair: SecretPair;
   readonly #traffic: ClaimedSecret;
-  #written: Buffer | undefined;
+  /** Undefined outside a pod. */
+  readonly #handover: Handover | undefined;
+  readonly #writerId = randomBytes(8).toString('hex');
+  #writes = 0;
+  /** The history that this process continues. */
+  #loaded: Lineage = { installation: randomUUID(), writers: [] };
+  /** The copy that this process last loaded or wrote. */
+  #own: StateCopy | undefined;
+  #keyFiles: KeyFiles = {};
 
   constructor(config: StateConfig, host: StateHost) {
-    const { namespace, name } = config;
+    const { namespace } = config;
+    const { POD_NAME: name, POD_UID: uid } = host.env;
+    const api = secretApiOf(config, host);
+    const holder = `${name ?? 'server'}/${randomUUID()}`;
     this.#config = config;
     this.#host = host;
-    this.#api = host.kubeClient ?? clientFor(config.kubeconfig_path, host, timeoutMs);
-    this.#holder = `${host.env['POD_NAME'] ?? 'server'}/${randomUUID()}`;
-    this.#state = new ClaimedSecret(this.#api, namespace, name, this.#holder);
-    this.#traffic = new ClaimedSecret(this.#api, namespace, `${name}-traffic`, this.#holder);
+    this.#log = host.log ?? silentLogger;
+    this.#holder = holder;
+    this.#pair = new SecretPair(api, config, holder, this.#log);
+    this.#traffic = new ClaimedSecret(api, namespace, `${config.name}-traffic`, holder);
+    if (name === undefined || uid === undefined) return;
+    const { primary } = this.#pair;
+    const options = { api, clock: host.clock, namespace, pod: { name, uid }, holder, primary };
+    this.#handover = new Handover(options);
   }
 
   get label(): string {
-    return this.#state.label;
+    return this.#pair.mirror.label;
   }
 
-  /** The size of the essential state that was last written. */
-  get stateBytes(): number {
-    return this.#written?.length ?? 0;
+  /** Why the server cannot use the Secret that no manifest declares. */
+  get primaryRefusal(): string | undefined {
+    return this.#pair.primaryRefusal;
   }
 
   async isFilled(): Promise<boolean> {
-    return (await this.#state.read())['state'] !== undefined;
+    return this.#copiesIn(await this.#pair.read()).length > 0;
   }
 
-  /** Ends the writes of every other server. Throws ReplacedError in a pod that Kubernetes has given up. */
-  async claim(): Promise<readonly [state: SecretData, traffic: SecretData]> {
-    await this.#checkOwnPod();
-    return [await this.#state.claim(), await this.#traffic.claim().catch(() => ({}))];
+  /** Returns why a starting server must not claim the Secrets yet. Call it until it returns undefined. */
+  async findReasonToWait(mayStartEmpty: boolean): Promise<string | undefined> {
+    const isEmpty = !(await this.isFilled()) && findFolderCopy(this.#config, []) === undefined;
+    // After a forced upgrade from 0.5, only the old server has the state. A claim would end it.
+    if (isEmpty && !mayStartEmpty && heldState in (await this.#pair.mirror.readAnnotations()))
+      return `${this.label} was emptied. A server that still runs fills it again. If none runs, see "A lost Secret" in docs/outages.md`;
+    return this.primaryRefusal === undefined ? this.#handover?.findReasonToWait() : undefined;
   }
 
   /**
-   * Fills the data folder, unless the Secret is empty or was written from it. Returns the files that it put aside, or
-   * undefined if it changed nothing. Throws FAILED_PRECONDITION while a server uses the folder.
+   * Finds the newest copy, and fills the data folder unless that holds it. Returns the files that it
+   * put aside, or undefined if it changed nothing. `claim` also ends the writes of every other
+   * server. Throws FAILED_PRECONDITION while a server uses the folder, STORAGE_CORRUPT, and
+   * ReplacedError in a pod that Kubernetes has given up.
    */
   async load(how: 'claim' | 'read'): Promise<readonly string[] | undefined> {
     makeFolder(dirname(this.#config.databasePath), 0o750);
     const lock = lockForServer(this.#config.databasePath);
     try {
-      if (how === 'claim') return this.#fill(...(await this.claim()));
-      return this.#fill(await this.#state.read(), await this.#traffic.read().catch(() => ({})));
+      const data = how === 'claim' ? await this.#claim() : await this.#pair.read();
+      const traffic = await this.#traffic[how]().catch((): SecretData => ({}));
+      const { chosen, diverged, isInFolder } = this.#choose(data);
+      if (chosen === undefined) return undefined;
+      // Only a volume's state can be too large for a Secret, and `fillFolder` keeps its files.
+      const toKeep = diverged.filter(({ values }) => values.state.length <= maxSecretBytes);
+      if (how === 'claim') {
+        for (const copy of toKeep) await this.#pair.keepDiverged(copy);
+        for (const copy of this.#copiesIn(data)) this.#pair.warnIfOlder(copy, chosen);
+      }
+      this.#continueWith(chosen);
+      if (isInFolder) return undefined;
+      return this.#fill(chosen, traffic, data.mirror['holder'] ?? data.primary?.['holder']);
     } finally {
       lock.release();
     }
@@ -93,74 +134,112 @@ export class StateSecrets {
 
   /** Writes the state as the connection sees it at the time of the call. Throws RESOURCE_EXHAUSTED and ReplacedError. */
   async save(connection: Connection, kind: WriteKind): Promise<void> {
-    const { keysPath } = this.#config;
-    const { essential: tables, derived: derivedTables } = readSnapshot(connection);
-    const keys = keysPath && findFile(keysPath)?.toString();
-    // A volume that vanishes under the server must not take the only other copy of the keys with it.
-    if (keysPath !== undefined && keys === undefined)
-      throw new SpiffeError(
-        'STORAGE_UNAVAILABLE',
-        `${keysPath} is missing: restart the server, or put that file back`,
-      );
-    const state = pack({ schema: schemaVersion, keys, tables } satisfies StoredState);
+    const { essential, derived: derivedTables } = readSnapshot(connection);
+    const keyFiles = readKeyFiles(this.#config, this.#keyFiles);
+    const state = packState(storedKeysOf(keyFiles), essential);
     checkSpace(this.label, kind, this.stateBytes, state.length);
     // The entries give way first, because any namespace can add to them.
     const derived = [derivedTables, { agents: derivedTables['agents'] }]
       .values()
       .map(pack)
       .find(({ length }) => state.length + length <= maxSecretBytes);
-    const source = { folder: folderIdOf(this.#config), revision: readRevision(connection) };
-    await this.#state.write({
-      state,
-      source: pack(source satisfies StateSource),
-      derived,
-    });
-    this.#written = state;
+    const revision = readRevision(connection);
+    const source = pack({ folder: folderIdOf(this.#config), revision } satisfies StateSource);
+    // A write that seems to fail may still arrive, so each attempt has a number of its own.
+    const writers = [...this.#loaded.writers, [this.#writerId, ++this.#writes] as const];
+    const lineage = packLineage({ ...this.#loaded, writers }, state, revision);
+    const values = { state, source, derived, lineage };
+    await this.#pair.write(values, this.#own);
+    this.#own = findCopy('the running server', values);
+    this.#keyFiles = keyFiles;
+    this.stateBytes = state.length;
+    if (this.#own !== undefined) recordCopy(this.#config, this.#own);
   }
 
-  /** Proves that this server may write, and returns whether the Secret still holds what it last wrote. */
-  async isIntact(): Promise<boolean> {
-    const { state } = await this.#state.write({});
-    return this.#written !== undefined && state?.equals(this.#written) === true;
+  /**
+   * Proves that this server may write. Returns whether both Secrets hold its state, and the name of
+   * a successor that asks for it. Throws ReplacedError.
+   */
+  async inspect(): Promise<{ isIntact: boolean; successor: string | undefined }> {
+    const own = this.#own;
+    const data = await this.#pair.write({}, own);
+    const isOwn = (copy: StateCopy) => copy.digest === own?.digest && includes(copy, own);
+    const secretsInUse = data.primary === undefined ? 1 : 2;
+    const isIntact = this.#copiesIn(data).filter(isOwn).length === secretsInUse;
+    return { isIntact, successor: data.primary?.['successor']?.toString() };
+  }
+
+  /**
+   * After a move from the key manager `disk`, forgets the private keys that nobody trusts any more.
+   * Returns true if the next `save` removes some from the Secrets.
+   */
+  dropUntrustedKeys(connection: Connection): boolean {
+    const { keysPath, trustDomain } = this.#config;
+    const { keys } = this.#keyFiles;
+    if (keysPath !== undefined || keys === undefined) return false;
+    const expiryMsOf = readKeyExpiries(connection, trustDomain);
+    const valid = keysStillValid(keys, expiryMsOf, this.#host.clock.now());
+    this.earlierKeysUntilMs = valid?.untilMs;
+    this.#keyFiles = { ...this.#keyFiles, keys: valid?.keys };
+    return valid?.keys !== keys;
   }
 
   async saveTraffic(connection: Connection, isLast: boolean): Promise<void> {
     const nowMs = Math.floor(this.#host.clock.now());
     const traffic = packTraffic(connection, nowMs, isLast ? this.#holder : undefined);
-    await this.#traffic.write({ traffic });
+    // A successor claims the state first, so the holder of the state may take this Secret back.
+    await this.#traffic.write({ traffic }, async () => {
+      await this.#pair.write({}, this.#own);
+    });
   }
 
-  #fill({ state, source, derived, holder }: SecretData, { traffic }: SecretData) {
-    this.#written = state;
-    if (state === undefined) return undefined;
-    const from = unpack(this.label, source ?? Buffer.of()) as StateSource;
-    if (isSourceOf(this.#config, from)) return undefined;
+  /** Tells a waiting successor that this server has written everything. */
+  async noteStopped(): Promise<void> {
+    if (this.primaryRefusal !== undefined) return;
+    await this.#pair.primary.write({ stopped: Buffer.from(this.#holder) });
+  }
+
+  async #claim(): Promise<PairData> {
+    await this.#handover?.getOwnPod();
+    return this.#pair.claim();
+  }
+
+  #copiesIn({ primary = {}, mirror }: PairData): StateCopy[] {
+    const copies = [findCopy(this.#pair.primary.label, primary), findCopy(this.label, mirror)];
+    return copies.filter((copy) => copy !== undefined);
+  }
+
+  /** If copies belong to different installations, the least exposed place decides. */
+  #choose(data: PairData) {
+    const inSecrets = this.#copiesIn(data);
+    const { copy: inFolder, base } = findFolderCopy(this.#config, inSecrets) ?? {};
+    const inPrimary = findCopy(this.#pair.primary.label, data.primary ?? {});
+    const inMirror = findCopy(this.label, data.mirror);
+    const order =
+      base === undefined ? [inPrimary, inMirror, inFolder] : [inPrimary, inFolder, inMirror];
+    const { chosen, diverged } = chooseCopy(order.filter((copy) => copy !== undefined));
+    const isInFolder = chosen !== undefined && inFolder !== undefined && includes(inFolder, chosen);
+    this.stateBytes = Math.max(0, ...inSecrets.map(({ values }) => values.state.length));
+    return { chosen, diverged, isInFolder };
+  }
+
+  #continueWith(copy: StateCopy): void {
+    this.#own = copy;
+    this.#loaded = { installation: copy.installation || randomUUID(), writers: copy.writers };
+    this.#keyFiles = keyFilesIn((findUnpacked(copy.values.state) ?? {}) as StoredState);
+  }
+
+  #fill(copy: StateCopy, { traffic }: SecretData, lastHolder: Buffer | undefined): string[] {
     const nowMs = Math.floor(this.#host.clock.now());
-    const stored = unpack(this.label, state) as StoredState;
-    const more = derived === undefined ? [] : [unpack(this.label, derived) as Tables];
     const observed = findTraffic(traffic);
-    if (observed?.schema === stored.schema)
-      more.push(...trafficTables(observed, holder?.toString() ?? '', nowMs));
-    const by = { codeVersion: this.#host.version, nowMs };
-    return fillFolder(this.#config, { ...stored, revision: from.revision, more }, by);
-  }
-
-  /** A node that returns may restart the old server before it learns that its pod was evicted. */
-  async #checkOwnPod(): Promise<void> {
-    const { POD_NAME: name, POD_UID: uid } = this.#host.env;
-    if (name === undefined || uid === undefined) return;
-    const path = `/api/v1/namespaces/${this.#config.namespace}/pods/${name}`;
-    const pod = (await this.#api.get(path, new AbortController().signal).catch((error: unknown) => {
-      if (error instanceof KubeApiError && error.status === 404) return undefined;
-      throw new SpiffeError(
-        'STORAGE_UNAVAILABLE',
-        `unable to get pod ${name}: ${messageOf(error)}`,
-      );
-    })) as KubeObject | undefined;
-    if (pod?.metadata.uid !== uid || pod.metadata.deletionTimestamp !== undefined)
-      throw new ReplacedError(`its pod ${name} was deleted`);
+    const observedRows = (schema: number) =>
+      observed?.schema === schema ? trafficTables(observed, String(lastHolder), nowMs) : [];
+    return fillFolder(this.#config, copy, observedRows, { codeVersion: this.#host.version, nowMs });
   }
 }
+
+/** The chart sets this annotation while the mirror holds the only copy of the state. */
+const heldState = 'sigil/held-state';
 
 /** Other writes wait for a call to the API server, and so does a shutdown. */
 const timeoutMs = 4_000;

@@ -27,12 +27,15 @@ export class StateWriter {
   readonly #writable: Gauge;
   readonly #used: Gauge;
   #failure: string | undefined;
-  #saved = { revision: 0, atMs: -Infinity };
+  #saved: { readonly revision: number; readonly atMs: number };
+  #isServing = false;
   #trafficAtMs = -Infinity;
 
   constructor(options: StateWriterOptions) {
     const { connection, metrics, trustDomain } = options;
     this.#options = options;
+    // A server that fails to start leaves the state as it found it.
+    this.#saved = { revision: readRevision(connection), atMs: -Infinity };
     this.#writable = metrics.gauge(
       'state_secret_writable',
       'Whether the server can write its state Secret',
@@ -63,6 +66,11 @@ export class StateWriter {
     return usedRatio(this.#options.secrets.stateBytes);
   }
 
+  /** From now on, the keys of an earlier key manager are removed once nobody trusts them. */
+  noteServing(): void {
+    this.#isServing = true;
+  }
+
   /** Calls `refresh` regularly, and a last time when the signal aborts. Never rejects. */
   async run(signal: AbortSignal): Promise<void> {
     for (let isLast = false; !isLast;) {
@@ -75,28 +83,43 @@ export class StateWriter {
   /** Checks the claim, and writes what is due. This also undoes a write that reached the Secret although it seemed to fail. */
   async refresh(isLast = false): Promise<void> {
     const { clock, connection, log, secrets } = this.#options;
-    const isDue = (sinceMs: number, ms: number) => isLast || clock.monotonic() - sinceMs >= ms;
     try {
-      await connection.betweenWrites(async () => {
-        const isIntact = (await secrets.isIntact()) && this.#failure === undefined;
-        const revision = readRevision(connection);
-        const isBehind = revision !== this.#saved.revision && isDue(this.#saved.atMs, derivedMs);
-        // An empty server leaves the Secret empty, so that it never replaces the data of a volume.
-        if (revision > 0 && (!isIntact || isBehind))
-          await this.#save(secrets.stateBytes === 0 ? 'growth' : 'removal');
-        if (this.#failure !== undefined) log.info('The state Secret can be written again');
-        this.#failure = undefined;
-        this.#writable.set(1);
-      });
+      await connection.betweenWrites(() => this.#refreshState(isLast));
     } catch (error) {
       this.#noteFailure(error);
       return;
     }
-    if (!isDue(this.#trafficAtMs, trafficMs)) return;
+    if (!isLast && clock.monotonic() - this.#trafficAtMs < trafficMs) return;
     this.#trafficAtMs = clock.monotonic();
     await secrets.saveTraffic(connection, isLast).catch((error: unknown) => {
       log.warn('Failed to store the observed traffic', { error });
     });
+    // Without this note, a successor only waits a little longer.
+    if (isLast) await secrets.noteStopped().catch(() => undefined);
+  }
+
+  async #refreshState(isLast: boolean): Promise<void> {
+    const { clock, connection, log, onFatal, secrets } = this.#options;
+    const { isIntact, successor } = await secrets.inspect();
+    const revision = readRevision(connection);
+    const mayHoldFailedWrite = this.#failure !== undefined;
+    const hasDroppedKeys = this.#isServing && secrets.dropUntrustedKeys(connection);
+    const areDerivedRowsDue =
+      revision !== this.#saved.revision &&
+      (isLast || clock.monotonic() - this.#saved.atMs >= derivedMs);
+    const isDue = !isIntact || mayHoldFailedWrite || hasDroppedKeys || areDerivedRowsDue;
+    // An empty server leaves the Secret empty, so that it never replaces the data of a volume.
+    if (isDue && revision > 0) {
+      // The first write must leave the reserve free. Later ones only repeat what was accepted, so
+      // they get the limit of removals, which is the whole Secret.
+      await this.#save(secrets.stateBytes === 0 ? 'growth' : 'removal');
+    }
+    if (mayHoldFailedWrite) log.info('The state Secret can be written again');
+    this.#failure = undefined;
+    this.#writable.set(1);
+    this.#used.set(this.usedRatio);
+    if (successor !== undefined && !isLast)
+      onFatal(new ReplacedError(`${successor} has asked for the state`));
   }
 
   async #save(kind: WriteKind): Promise<void> {

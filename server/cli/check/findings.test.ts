@@ -13,6 +13,11 @@ test('healthFindings fails for each reported cause, and passes nothing that a st
   ]);
   assert.deepEqual(outcomes({ state_secret: { used_ratio: 0.79 } }), ['ok', 'ok']);
   assert.match(outcomes({ state_secret: { used_ratio: 0.8 } }).join(), /^ok,warning/);
+  assert.deepEqual(outcomes({ state_secret: { primary_err: 'denied' } }), ['ok', 'warning denied']);
+  assert.match(
+    outcomes({ state_secret: { earlier_keys_until_ms: 0 } }).join(),
+    /^ok,warning .*keys of the key manager "disk".* until 1970/,
+  );
 });
 
 test('agentFindings fails for an agent that cannot sync, and warns of one that is not expected to', () => {

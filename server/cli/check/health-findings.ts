@@ -39,7 +39,7 @@ const rows = [
     'state_secret',
     'err',
     'a state Secret that can be written',
-    'run helm upgrade to create the Secret and its role again, or wait for the API server; do not restart the server meanwhile',
+    'apply the chart again for the role of the server, or wait for the API server; do not restart the server meanwhile',
   ],
 ] as const;
 
@@ -49,9 +49,29 @@ export function healthFindings(details: HealthDetails): Finding[] {
     const failure = details[check][key];
     return failure === undefined ? ok(what) : missing(what, String(failure), fix);
   });
-  const used = details['state_secret']?.['used_ratio'];
-  if (typeof used !== 'number') return findings;
-  const what = `space in the state Secret, which is ${Math.round(100 * used)} % full`;
-  const detail = 'at 100 %, new entries, agents and tokens are refused';
-  return [...findings, used < warningRatio ? ok(what) : warning(what, detail, whenFull)];
+  return [...findings, ...stateSecretFindings(details['state_secret'] ?? {})];
+}
+
+function stateSecretFindings(details: NonNullable<HealthDetails[string]>): Finding[] {
+  const { used_ratio: used, primary_err: refusal, earlier_keys_until_ms: untilMs } = details;
+  const findings: Finding[] = [];
+  if (typeof used === 'number') {
+    const what = `space in the state Secret, which is ${Math.round(100 * used)} % full`;
+    const detail = 'at 100 %, new entries, agents and tokens are refused';
+    findings.push(used < warningRatio ? ok(what) : warning(what, detail, whenFull));
+  }
+  if (refusal !== undefined) {
+    const what = 'a state Secret that no forced sync can empty';
+    findings.push(warning(what, String(refusal), 'grant the rights in docs/storage.md'));
+  }
+  if (typeof untilMs === 'number') {
+    findings.push(
+      warning(
+        'private keys only in the key service',
+        `the state Secret still holds keys of the key manager "disk", which are trusted until ${new Date(untilMs).toISOString()}`,
+        'wait until then, or revoke their authorities once you will not roll back; see docs/ca-rotation.md',
+      ),
+    );
+  }
+  return findings;
 }

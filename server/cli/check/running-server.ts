@@ -11,6 +11,7 @@ import { clientFor } from '../../publication/config-map.ts';
 import { listAllAgents } from '../shared/list-all.ts';
 import { agentFindings } from './agent-findings.ts';
 import { healthFindings, type HealthDetails } from './health-findings.ts';
+import { checkDivergedCopies } from './state-findings.ts';
 
 const { warning, missing } = findingsAbout('The running server');
 
@@ -34,7 +35,8 @@ export async function checkRunningServer(
   const agents = await withRpcClient({ socketPath: config.socketPath, peer: 'server' }, (client) =>
     checkAgents(config, client, host),
   ).catch(unseen('its agents', 'start the server, and let it list the pods of its namespace'));
-  return [...health, ...agents];
+  const copies = config.stateSecret && (await checkDivergedCopies(config.stateSecret, host));
+  return [...health, ...(copies ?? []), ...agents];
 }
 
 async function readHealth({ healthChecks }: ServerConfig): Promise<HealthDetails> {

@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { systemClock } from '../../../common/clock/clock.ts';
 import { defineCommand, exitCodes, type CliIo, type Command } from '../../../common/cli/command.ts';
 import { booleanFlag, stringFlag } from '../../../common/cli/flags.ts';
@@ -7,33 +7,43 @@ import { withProgress } from '../../../common/cli/progress.ts';
 import { countText } from '../../../common/cli/text.ts';
 import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
 import { isSocketServed } from '../../../common/rpc/server/socket-file.ts';
-import { createBackup } from '../../backup/backup.ts';
+import { findCaExpiryMs } from '../../backup/authorities.ts';
+import { createBackup, type BackupOptions } from '../../backup/backup.ts';
+import { databaseName, type Manifest } from '../../backup/manifest.ts';
 import { keyFilesOf, placesOf, settingsOf } from '../../backup/places.ts';
-import { restoreBackup, type Restored, type RestoreOptions } from '../../backup/restore.ts';
+import { previewRestore, restoreBackup } from '../../backup/restore.ts';
+import type { Restored, RestoreOptions, RestorePreview } from '../../backup/restore.ts';
 import type { ServerConfig } from '../../config.ts';
-import { restoreIntoSecret } from '../../state/restore-secret.ts';
-import { StateSecrets } from '../../state/state-secrets.ts';
+import { backUpSecret } from '../../state/backup-secret.ts';
+import { loadIfReadable, restoreIntoSecret } from '../../state/restore-secret.ts';
+import { StateSecrets, type StateHost } from '../../state/state-secrets.ts';
 import { fileConfigFlags, loadConfig } from './config-flags.ts';
+import { previewLines } from './restore-preview.ts';
 
 /** Backs up the database and keys. The server may be running. */
 export function backupCommand(version: string): Command {
   return defineCommand({
     path: ['backup'],
     summary: 'Copies the database and the keys of a server into a new folder',
-    flags: { ...fileConfigFlags, to: stringFlag('The folder to create; it must not exist') },
+    flags: {
+      ...fileConfigFlags,
+      to: stringFlag('The folder to create; it must not exist'),
+      secret: stringFlag('Back up the state in this Secret, such as a diverged copy'),
+    },
     async run(flags, io) {
       const output = folderOf(flags.to, '-to');
       checkFolder(dirname(output), '-to creates only the last part of its path');
       const { config } = await loadConfig(flags, io);
       const places = placesOf(config);
       const clock = io.clock ?? systemClock;
-      if (config.stateSecret !== undefined && !(await isSocketServed(config.socketPath)))
-        await new StateSecrets(config.stateSecret, { env: io.env, clock, version }).load('read');
       const { entries, agents } = await withProgress(io, (show) => {
         show('Copying and checking the database…');
-        return createBackup({ places, output, version, clock });
+        return backUp(config, flags.secret, { places, output, version, clock, env: io.env });
       });
       io.stdout.write(`Backed up ${contentText(entries, agents)} to ${output}\n`);
+      const caExpiryMs = findCaExpiryMs(join(output, databaseName));
+      if (caExpiryMs !== undefined)
+        io.stderr.write(`Its CA is valid until ${new Date(caExpiryMs).toISOString()}.\n`);
       io.stderr.write('Keep it as safe as the server: it holds private keys.\n');
       for (const warning of places.warnings) io.stderr.write(`Not in the backup: ${warning}\n`);
       return exitCodes.ok;
@@ -50,6 +60,7 @@ export function restoreCommand(version: string): Command {
       ...fileConfigFlags,
       from: stringFlag('The folder that "backup" created'),
       force: booleanFlag('Rename an existing database and keys, instead of failing'),
+      keepBlocks: booleanFlag('Keep the blocks and bans that were made since the backup'),
     },
     async run(flags, io) {
       const input = folderOf(flags.from, '-from');
@@ -63,11 +74,15 @@ export function restoreCommand(version: string): Command {
       }
       const { force } = flags;
       const clock = io.clock ?? systemClock;
+      const keepBlocks = flags.keepBlocks ? { version } : undefined;
+      const target = targetOf(config, { input, force, keepBlocks, clock, version }, io);
+      for (const line of previewLines(await target.preview(), flags.keepBlocks, clock.now()))
+        io.stderr.write(`${line}\n`);
       const restored = await withProgress(io, (show) => {
         show('Checking and copying the backup…');
-        return restore(config, { input, force, clock, version }, io);
+        return target.restore();
       });
-      const { manifest, putAside, forgottenTokens, replayLimits, caExpiryMs = Infinity } = restored;
+      const { manifest, putAside, forgottenTokens, replayLimits } = restored;
       io.stdout.write(
         `Restored ${contentText(manifest.entries, manifest.agents)} of ${manifest.created_at}\n`,
       );
@@ -82,13 +97,6 @@ export function restoreCommand(version: string): Command {
           `${countText(replayLimits, 'enrollment profile has', 'enrollment profiles have')} a replay limit: tokens of pods from before now make no new agent. New pods since the backup wait for their next token, or are restarted.\n`,
         );
       }
-      io.stderr.write('Bans, evictions and changes of entries since then are undone.\n');
-      io.stderr.write('An authority that was revoked since then is trusted again.\n');
-      if (caExpiryMs <= clock.now()) {
-        io.stderr.write(
-          `Warning: the last CA of this backup expired at ${new Date(caExpiryMs).toISOString()}. Without an upstream authority, the server needs a new root, which no agent trusts. Restore a newer backup, or see docs/outages.md.\n`,
-        );
-      }
       return exitCodes.ok;
     },
   });
@@ -98,25 +106,57 @@ function contentText(entries: number, agents: number): string {
   return `${countText(entries, 'entry', 'entries')} and ${countText(agents, 'agent', 'agents')}`;
 }
 
-/** Restores into the storage that the configuration names. */
-async function restore(
+/** Backs up the named Secret, or else the server's state. */
+async function backUp(
+  { stateSecret, socketPath }: ServerConfig,
+  secretName: string,
+  options: BackupOptions & StateHost,
+): Promise<Manifest> {
+  if (secretName !== '') {
+    if (stateSecret !== undefined) return backUpSecret(secretName, stateSecret, options);
+    throw new SpiffeError('USAGE', '-secret needs the block state_secret in the configuration');
+  }
+  if (stateSecret !== undefined && !(await isSocketServed(socketPath)))
+    await new StateSecrets(stateSecret, options).load('read');
+  return createBackup(options);
+}
+
+interface RestoreTarget {
+  preview(): Promise<RestorePreview>;
+  restore(): Promise<Restored>;
+}
+
+/** Returns the storage that the configuration names. */
+function targetOf(
   config: ServerConfig,
   options: Omit<RestoreOptions, 'places'> & { readonly version: string },
   { env }: CliIo,
-): Promise<Restored> {
+): RestoreTarget {
   const { plugins, stateSecret, trustDomain } = config;
+  const { input, clock } = options;
   const { database_type: type, connection_string: connectionString = '' } = settingsOf(
     plugins,
     'DataStore',
   );
   if (type === 'postgres') {
-    const { restoreIntoPostgres } = await import('../../backup/restore-postgres.ts');
     const places = { trustDomain, ...keyFilesOf(plugins) };
-    return restoreIntoPostgres({ ...options, places, connectionString });
+    return {
+      preview: () => Promise.resolve(previewRestore(places, input, clock)),
+      async restore() {
+        const { restoreIntoPostgres } = await import('../../backup/restore-postgres.ts');
+        return restoreIntoPostgres({ ...options, places, connectionString });
+      },
+    };
   }
   const local = { ...options, places: placesOf(config) };
-  if (stateSecret === undefined) return restoreBackup(local);
-  return restoreIntoSecret(new StateSecrets(stateSecret, { ...options, env }), local);
+  const secrets = stateSecret && new StateSecrets(stateSecret, { ...options, env });
+  return {
+    async preview() {
+      if (secrets !== undefined) await loadIfReadable(secrets, 'read');
+      return previewRestore(local.places, input, clock);
+    },
+    restore: async () => (secrets ? restoreIntoSecret(secrets, local) : restoreBackup(local)),
+  };
 }
 
 /** Throws INVALID_ARGUMENT unless `path` is a folder. */

@@ -4,6 +4,7 @@ import { messageOf, SpiffeError } from '../../../common/errors/spiffe-error.ts';
 import { trustDomainOf, type SpiffeId } from '../../../common/spiffe/spiffe-id.ts';
 import type { TrustDomain } from '../../../common/spiffe/trust-domain.ts';
 import { restoresTable } from './api-server-schema.ts';
+import type { Connection } from './connection.ts';
 import { schemaVersion } from './migrations.ts';
 
 /** A summary of a database file's content. */
@@ -15,6 +16,16 @@ export interface DatabaseSummary {
   readonly agents: number;
   /** The active authority of each server's journal. */
   readonly activeAuthorities: readonly string[];
+}
+
+/** Runs a query without changing the database. */
+export type RowReader = Pick<Connection, 'all'>;
+
+/** Reads a database file of any schema. Throws NOT_FOUND, STORAGE_FAILED and STORAGE_CORRUPT. */
+export function readDatabase<T>(path: string, read: (rows: RowReader) => T): T {
+  return withDatabase(path, (db) =>
+    read({ all: (sql, ...values) => db.prepare(sql).all(...values) }),
+  );
 }
 
 /**
@@ -63,13 +74,6 @@ export function inspectDatabase(path: string): DatabaseSummary {
       ),
     };
   });
-}
-
-/** Returns when the last X.509 authority of any journal expires. */
-export function findCaExpiryMs(path: string): number | undefined {
-  const sql = `SELECT max(ca.value ->> 'notAfterMs') AS value
-    FROM (SELECT CAST(data AS TEXT) AS text FROM ca_journals), json_each(iif(json_valid(text), text, '{}'), '$.x509') AS ca`;
-  return withDatabase(path, (db) => (one(db, sql) as number | null) ?? undefined);
 }
 
 /**
