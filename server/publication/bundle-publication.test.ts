@@ -22,7 +22,7 @@ function bundleNo(sequenceNumber: number): Bundle {
   };
 }
 
-function setUp() {
+function setUp(more = {}) {
   const fixture = {
     clock: new FakeClock(),
     bundle: undefined as Bundle | undefined,
@@ -38,6 +38,7 @@ function setUp() {
   };
   const publisher = {
     name: 'p',
+    ...more,
     async publish({ sequenceNumber }: Bundle) {
       fixture.attempts++;
       await Promise.resolve();
@@ -68,6 +69,15 @@ test('startPublication publishes at startup and after changes, skipping supersed
   fixture.change(3);
   await settle();
   assert.deepEqual(fixture.published, [1, 3]);
+});
+
+test('startPublication fills an emptied ConfigMap within ten seconds', async () => {
+  const { fixture, start } = setUp({ copies: [] });
+  fixture.bundle = bundleNo(1);
+  start();
+  await settle();
+  await fixture.clock.advance(10_000);
+  assert.deepEqual(fixture.published, [1, 1]);
 });
 
 test('startPublication republishes an unchanged bundle every five minutes', async () => {

@@ -21,8 +21,8 @@ interface PublicationOptions {
 }
 
 /**
- * Publishes the bundle at startup, after each change, and every few minutes, so that a deleted copy
- * is restored. A failed publisher is retried.
+ * Publishes the bundle at startup, after each change, and regularly, so that a deleted or emptied
+ * copy is restored. A failed publisher is retried.
  */
 export function startPublication(options: PublicationOptions, signal: AbortSignal): void {
   const { listeners, log, publishers } = options;
@@ -42,6 +42,8 @@ async function publishLoop(
   alarm: Alarm,
   signal: AbortSignal,
 ): Promise<void> {
+  // New agents need the ConfigMap, which a forced sync of the chart empties.
+  const repeatMs = publisher.copies === undefined ? otherRepeatMs : configMapRepeatMs;
   const retry = new Backoff({ initialMs: firstRetryMs, maxMs: repeatMs });
   const about = { plugin_name: publisher.name };
   let published: Bundle | undefined;
@@ -65,4 +67,5 @@ async function publishLoop(
 }
 
 const firstRetryMs = 1_000;
-const repeatMs = 300_000;
+const configMapRepeatMs = 10_000;
+const otherRepeatMs = 300_000;
