@@ -15,6 +15,7 @@ function discovery(): [string, object][] {
   const objects = [
     { apiVersion: 'v1', kind: 'Namespace' },
     { apiVersion: 'v1', kind: 'PersistentVolumeClaim' },
+    { apiVersion: 'batch/v1', kind: 'Job' },
     ...render({}).map(({ kind, document }) => ({
       kind,
       apiVersion: String(document.get('apiVersion')),
@@ -60,7 +61,8 @@ async function renderBeside(t: TestContext, objects: Record<string, object>, ...
   ]);
   for (const [key, content] of Object.entries(objects)) {
     const [kind = '', name] = key.split('/');
-    const [prefix, apiVersion] = /Set|Deployment/.test(kind) ? ['apis', 'apps/v1'] : ['api', 'v1'];
+    const group = { StatefulSet: 'apps', Deployment: 'apps', Job: 'batch' }[kind];
+    const [prefix, apiVersion] = group ? ['apis', `${group}/v1`] : ['api', 'v1'];
     answers.set(`/${prefix}/${apiVersion}/namespaces/sigil/${kind.toLowerCase()}s/${name}`, {
       apiVersion,
       kind,
@@ -100,6 +102,13 @@ test('a new installation ignores sidecars of 0.2, unless it finds an earlier one
   assert.equal(await endsSupport(t, {}), true);
   assert.equal(await endsSupport(t, identity), false);
   assert.equal(await endsSupport(t, {}, '--set-string', 'mesh.webhook.imageTag=0.1.0'), false);
+});
+
+test('a reinstallation keeps ignoring sidecars of 0.2', async (t) => {
+  assert.match(await renderBeside(t, {}), /sigil\/legacy-sidecars: ignore/);
+  const metadata = { annotations: { 'sigil/legacy-sidecars': 'ignore' } };
+  const kept = { 'ConfigMap/sigil-identity': { metadata, data: identity['sigil-identity'] } };
+  assert.match(await renderBeside(t, kept), /legacy_sidecars = false/);
 });
 
 test('an upgrade keeps what the installed server does about sidecars of 0.2, unless a value chooses', async (t) => {
@@ -183,3 +192,39 @@ for (const [name, allowed] of [
     assert.match(consented, /replace_published_root = true/);
   });
 }
+
+test('one value returns to a Secret from an earlier time, and does not consent to a new root', async (t) => {
+  const change = (values: string) =>
+    renderBeside(t, installations['a volume and an unused Secret'], '--set', values);
+  await assert.rejects(change(targets.secret), /may hold the only copy.*resumeFromSecret=true/);
+  const resumed = await change(`${targets.secret},server.persistence.resumeFromSecret=true`);
+  assert.doesNotMatch(resumed, /replace_published_root/);
+});
+
+test('the chart declares a state Secret only in an upgrade of a release that has created it', async (t) => {
+  const primary = { 'Secret/sigil-state-primary': filled['Secret/sigil-state'] };
+  const declares = async (annotations: object, ...flags: string[]) => {
+    const mirror = { 'Secret/sigil-state': { metadata: { annotations } } };
+    const text = await renderBeside(
+      t,
+      { ...primary, ...mirror },
+      '--set',
+      targets.secret,
+      ...flags,
+    );
+    return /kind: Secret\nmetadata:\n {2}name: sigil-state/.test(text);
+  };
+  const ofRelease = { 'meta.helm.sh/release-name': 'sigil' };
+  assert.equal(await declares(ofRelease, '--is-upgrade'), true);
+  assert.equal(await declares(ofRelease), false);
+  assert.equal(await declares({}, '--is-upgrade'), false);
+});
+
+test('a move of the storage leaves the existing Job of hardened unchanged', async (t) => {
+  const args = ['exec', 'sigil-server-0'];
+  const job = { 'Job/sigil-profile': { spec: { template: { spec: { containers: [{ args }] } } } } };
+  const flags = ['--set', `${targets.secret},hardened.enabled=true`];
+  const podOf = (text: string) => /--container=sigil-server\n +- (\S+)\n/.exec(text)?.[1];
+  assert.equal(podOf(await renderBeside(t, {}, ...flags)), 'deployment/sigil-server');
+  assert.equal(podOf(await renderBeside(t, job, ...flags)), 'sigil-server-0');
+});

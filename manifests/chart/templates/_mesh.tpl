@@ -13,14 +13,16 @@
 {{- end }}
 
 {{/*
-Not empty if the server ignores sidecars of 0.2. With `auto`, that is so in a new installation, and its upgrades keep it. Without access
-to the cluster, `lookup` finds not even kube-system, and an upgrade would look like a new installation.
+Not empty if the server ignores sidecars of 0.2. With `auto`, that is so in a new installation. Its upgrades keep it, and so does a
+reinstallation, by an annotation of sigil-identity. Without access to the cluster, `lookup` finds not even kube-system, and an upgrade would look like a new installation.
 */}}
 {{- define "sigil.endsLegacySidecars" }}
 {{- $choice := .Values.mesh.legacySidecars | default "auto" }}
 {{- if eq $choice "ignore" }}true
 {{- else if and (eq $choice "auto") (lookup "v1" "Namespace" "" "kube-system") }}
-{{- $isNew := and .Release.IsInstall (not (or .Values.mesh.webhook.imageTag (lookup "v1" "ConfigMap" .Release.Namespace "sigil-identity"))) }}
+{{- $identity := lookup "v1" "ConfigMap" .Release.Namespace "sigil-identity" }}
+{{- $wasIgnoring := eq (dig "metadata" "annotations" "sigil/legacy-sidecars" "" $identity) "ignore" }}
+{{- $isNew := and .Release.IsInstall (not .Values.mesh.webhook.imageTag) (or (not $identity) $wasIgnoring) }}
 {{- $installed := lookup "v1" "ConfigMap" .Release.Namespace "sigil-server" | dig "data" "server.conf" "" }}
 {{- if or $isNew (contains "legacy_sidecars = false" $installed) }}true{{ end }}
 {{- end }}

@@ -73,3 +73,15 @@ annotations: {{- toYaml . | nindent 2 }}
 {{- define "sigil.serverPod" }}
 {{- eq (include "sigil.serverKind" .) "Deployment" | ternary "deployment/sigil-server" "sigil-server-0" }}
 {{- end }}
+
+{{/* Not empty if the server of the installed Deployment is ready. */}}
+{{- define "sigil.isServerRunning" }}
+{{- $deployment := lookup "apps/v1" "Deployment" .Release.Namespace "sigil-server" }}
+{{- $isMaintenance := eq (dig "spec" "template" "metadata" "labels" "app.kubernetes.io/component" "" $deployment) "maintenance" }}
+{{- if and (dig "status" "availableReplicas" 0 $deployment) (not $isMaintenance) }}true{{ end }}
+{{- end }}
+
+{{/* (list ROOT NAME): not empty if that Secret holds a state. */}}
+{{- define "sigil.holdsState" }}
+{{- if lookup "v1" "Secret" (first .).Release.Namespace (last .) | dig "data" "state" "" }}true{{ end }}
+{{- end }}

@@ -1,4 +1,5 @@
 {{- if .Values.hardened.enabled }}
+{{- $isDeployment := eq (include "sigil.serverKind" .) "Deployment" }}
 # Whoever may create pods in a namespace may use any service account there. Here only the controllers of Kubernetes may use those of
 # Sigil, each for its one workload, only kubelets get their tokens, and nobody puts a container of their own beside a running one.
 apiVersion: admissionregistration.k8s.io/v1
@@ -21,10 +22,10 @@ spec:
     - name: account
       expression: object.spec.serviceAccountName
     - name: kind
-      expression: "{'sigil-agent': 'DaemonSet', 'sigil-server': 'StatefulSet', 'sigil-profile': 'Job'}[variables.account]"
+      expression: "{'sigil-agent': 'DaemonSet', 'sigil-server': '{{ $isDeployment | ternary "ReplicaSet" "StatefulSet" }}', 'sigil-profile': 'Job'}[variables.account]"
     - name: controller
       expression: >-
-        {'DaemonSet': 'daemon-set-controller', 'StatefulSet': 'statefulset-controller', 'Job':
+        {'DaemonSet': 'daemon-set-controller', {{ $isDeployment | ternary "'ReplicaSet': 'replicaset-controller'" "'StatefulSet': 'statefulset-controller'" }}, 'Job':
         'job-controller'}[variables.kind]
   validations:
     - expression: >-
@@ -34,11 +35,48 @@ spec:
         'only the ' + variables.kind + ' controller creates pods under the service account ' + variables.account
     - expression: >-
         has(object.metadata.ownerReferences) && object.metadata.ownerReferences.exists_one(owner,
-        has(owner.controller) && owner.controller && owner.kind == variables.kind && owner.name == variables.account &&
+        has(owner.controller) && owner.controller && owner.kind == variables.kind && {{ $isDeployment | ternary "(owner.kind == 'ReplicaSet' || owner.name == variables.account)" "owner.name == variables.account" }} &&
         owner.apiVersion.startsWith(variables.kind == 'Job' ? 'batch/' : 'apps/'))
       messageExpression: >-
         'pods under the service account ' + variables.account + ' belong to the ' + variables.kind + ' ' +
         variables.account
+{{- if $isDeployment }}
+---
+# A Deployment's pods belong to its ReplicaSets, whose names are not known in advance.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: sigil-replica-sets
+  {{- include "sigil.labels" . | nindent 2 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [replicasets] }
+  matchConditions:
+    - name: gives-pods-the-account-of-the-server
+      expression: >-
+        has(object.spec.template.spec.serviceAccountName) && object.spec.template.spec.serviceAccountName == 'sigil-server' &&
+        (oldObject == null || oldObject.spec.template != object.spec.template)
+  validations:
+    - expression: >-
+        request.userInfo.username in ['system:serviceaccount:kube-system:deployment-controller', 'system:kube-controller-manager'] &&
+        has(object.metadata.ownerReferences) &&
+        object.metadata.ownerReferences.exists_one(owner, owner.kind == 'Deployment' && owner.name == 'sigil-server')
+      message: pods under the service account sigil-server belong to the Deployment sigil-server
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: sigil-replica-sets
+  {{- include "sigil.labels" . | nindent 2 }}
+spec:
+  policyName: sigil-replica-sets
+  validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels: { kubernetes.io/metadata.name: {{ .Release.Namespace | quote }} }
+{{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

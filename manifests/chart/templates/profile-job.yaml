@@ -2,6 +2,13 @@
 # Makes the profile "agents" unless it is there, waits for the agents, and shows what it would be bound to: `kubectl -n sigil logs
 # job/sigil-profile`. It binds nothing; docs/enrollment.md says how it may. No agent is enrolled yet, so nobody could give it an
 # X509-SVID: it runs the command in the server's pod, where the admin socket is, as people do.
+{{- /* A Job cannot change, so one that exists keeps the pod that it named before a move of the storage. */}}
+{{- $serverPod := include "sigil.serverPod" . }}
+{{- with lookup "batch/v1" "Job" .Release.Namespace "sigil-profile" }}
+{{- range (first .spec.template.spec.containers).args }}
+{{- if has . (list "sigil-server-0" "deployment/sigil-server") }}{{ $serverPod = . }}{{ end }}
+{{- end }}
+{{- end }}
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -26,7 +33,7 @@ spec:
             - exec
             - --namespace={{ .Release.Namespace }}
             - --container=sigil-server
-            - {{ include "sigil.serverPod" . }}
+            - {{ $serverPod }}
             - --
             - sigil-server
             - enrollment

@@ -53,10 +53,21 @@ rules:
     resourceNames: [sigil-bundle]
     verbs: [get, patch]
   {{- if and .Values.server.enabled .Values.server.persistence.secret }}
+  # Of two servers, the one of the newer revision holds the state.
+  - apiGroups: [apps]
+    resources: [replicasets]
+    verbs: [get]
+  # The admission policy sigil-state limits what the server may create under these names.
   - apiGroups: ['']
     resources: [secrets]
-    resourceNames: [sigil-state, sigil-state-traffic]
-    verbs: [get, patch]
+    resourceNames:
+      - sigil-state
+      - sigil-state-traffic
+      - sigil-state-primary
+      {{- range untilStep 1 6 1 }}
+      - sigil-state-diverged-{{ . }}
+      {{- end }}
+    verbs: [get, patch, create]
   {{- end }}
   {{- if not .Values.registration.enabled }}
   # `k8s check` compares the agents' pods with the agents that have attested.

@@ -47,9 +47,9 @@ metadata:
   {{- include "sigil.namespaced" . | nindent 2 }}
 spec:
   {{- if eq $kind "Deployment" }}
-  # Recreate would wait for the pod of a dead node. A new server ends the writes of the old one.
+  # The old server serves until the new one runs and asks for the state. Helm 3 waits only for a pod that must be available.
   strategy:
-    rollingUpdate: { maxSurge: 0, maxUnavailable: 1 }
+    rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
   {{- else }}
   serviceName: sigil-server
   {{- end }}

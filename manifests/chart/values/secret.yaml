@@ -1,4 +1,4 @@
-# One server without a volume or a database, which any node can run: docs/storage.md. Its keys and data are in the Secret sigil-state,
+# One server without a volume or a database, which any node can run: docs/storage.md. Its keys and data are in the Secrets sigil-state*,
 # so anybody who may read Secrets in Sigil's namespace can issue any identity.
 server:
   persistence: { enabled: false, secret: true }

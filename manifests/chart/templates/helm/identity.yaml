@@ -24,7 +24,12 @@ kind: ConfigMap
 metadata:
   name: sigil-identity
   {{- include "sigil.namespaced" . | nindent 2 }}
-  annotations: { helm.sh/resource-policy: keep, argocd.argoproj.io/sync-wave: '-1' }
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-wave: '-1'
+    {{- if include "sigil.endsLegacySidecars" . }}
+    sigil/legacy-sidecars: ignore
+    {{- end }}
 immutable: true
 data:
   TRUST_DOMAIN: {{ quote .Values.trustDomain }}
