@@ -409,3 +409,30 @@ tests:
               summary: 'The state Secret of s:1 is 80% full'
               description: 'At 100%, new entries and tokens are refused. Move to PostgreSQL.'
       - { eval_time: 14m, alertname: SigilStateSecretFull, exp_alerts: [] }
+
+  - name: all agents vanish, and a server loses its view of the cluster
+    interval: 1m
+    input_series:
+      - series: 'up{job="sigil-agent", instance="a:1"}'
+        values: '1 1 stale _x10 1x5'
+      - series: 'spire_server_registrar_view_complete{instance="s:1", cluster="main"}'
+        values: '1 1 0x10 1x5'
+    alert_rule_test:
+      - { eval_time: 5m, alertname: SigilNoAgents, exp_alerts: [] }
+      - eval_time: 8m
+        alertname: SigilNoAgents
+        exp_alerts:
+          - exp_labels: { job: 'sigil-agent', severity: 'critical' }
+            exp_annotations:
+              summary: 'No agent is running'
+              description: 'Identities are not renewed. Check the DaemonSet sigil-agent, and that Prometheus scrapes its pods.'
+      - { eval_time: 15m, alertname: SigilNoAgents, exp_alerts: [] }
+      - { eval_time: 5m, alertname: SigilClusterViewIncomplete, exp_alerts: [] }
+      - eval_time: 8m
+        alertname: SigilClusterViewIncomplete
+        exp_alerts:
+          - exp_labels: { instance: 's:1', cluster: 'main', severity: 'critical' }
+            exp_annotations:
+              summary: 'The server s:1 cannot follow the cluster main'
+              description: 'New service accounts get no identity, and sidecars get no new Services or policies. `sigil k8s check` names the cause.'
+      - { eval_time: 15m, alertname: SigilClusterViewIncomplete, exp_alerts: [] }

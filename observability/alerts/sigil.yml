@@ -11,6 +11,15 @@ groups:
           summary: The agent on {{ $labels.instance }} cannot be reached
           description: Envoys keep what they have until it expires; new workloads get nothing.
 
+      # An agent whose pod is gone has no series, so SigilAgentAway does not fire for it.
+      - alert: SigilNoAgents
+        expr: absent(up{job="sigil-agent"})
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: No agent is running
+          description: Identities are not renewed. Check the DaemonSet sigil-agent, and that Prometheus scrapes its pods.
+
       - alert: SigilSyncStale
         expr: time() - spire_agent_manager_last_sync_timestamp_seconds > 120
         for: 1m
@@ -111,6 +120,14 @@ groups:
         annotations:
           summary: The server {{ $labels.instance }} cannot write to its datastore
           description: Known agents are served up to datastore_outage_limit. The server's log names the cause, such as a full disk.
+
+      - alert: SigilClusterViewIncomplete
+        expr: spire_server_registrar_view_complete == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: The server {{ $labels.instance }} cannot follow the cluster {{ $labels.cluster }}
+          description: New service accounts get no identity, and sidecars get no new Services or policies. `sigil k8s check` names the cause.
 
       - alert: SigilRootMissing
         expr: last_over_time(spire_server_root_missing[5m]) == 1
