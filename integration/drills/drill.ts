@@ -9,6 +9,7 @@ import { helmPath } from '../../scripts/chart/render.ts';
 import { readPage } from '../harness/page.ts';
 import { eventually, when } from '../harness/poll.ts';
 import { projectRoot } from '../harness/project.ts';
+import type { Image } from '../kubernetes/cluster/cluster.ts';
 import { Deployment } from '../kubernetes/deployment.ts';
 import { extract } from '../kubernetes/helm/previous-installation.ts';
 import { box, enforcingPolicy, namespace, object, workload } from '../mesh/objects.ts';
@@ -26,7 +27,7 @@ const onSecondNode = {
   matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['n2'] }],
 };
 
-const values = {
+export const values = {
   metrics: { enabled: true },
   server: {
     // Agents expire in each outage. Workloads outlast one of three minutes.
@@ -49,8 +50,8 @@ export class Drill {
     this.sigil = sigil;
   }
 
-  static async start(): Promise<Drill> {
-    return new Drill(await Deployment.startLikeKubeadm(['release-0.4', 'postgres']));
+  static async start(images: readonly Image[] = ['release-0.4', 'postgres']): Promise<Drill> {
+    return new Drill(await Deployment.startLikeKubeadm(images));
   }
 
   async stop(): Promise<void> {
@@ -70,13 +71,18 @@ export class Drill {
     return this.sh(`helm upgrade sigil manifests/chart -n sigil --reuse-values ${flags}`);
   }
 
-  /** Installs 0.4 and the applications, and makes state that Kubernetes does not hold. */
+  /** Installs 0.4, and populates it. */
   async install(): Promise<void> {
     await this.#makeMovableVolumes();
     const { commit } = releases.find(({ version }) => version === '0.4.0') ?? assert.fail();
     extract(commit, this.#path('release'), 'manifests/chart');
     writeFileSync(this.#path('values.json'), JSON.stringify(values));
     await this.#helm(`install sigil '${this.#path('release/manifests/chart')}' --create-namespace`);
+    await this.populate();
+  }
+
+  /** Starts the applications, and makes state that Kubernetes does not hold. */
+  async populate(): Promise<void> {
     await this.sigil.cluster.apply(
       ...namespace('shop', 'restricted', 'strict'),
       ...workload('shop/orders', [box()], on('n1')),
@@ -85,7 +91,7 @@ export class Drill {
     await this.sh('kubectl -n shop rollout status deployments --timeout=300s');
     for (const [name, node] of Object.entries(callers)) await this.startCaller(name, node);
     for (const name of ['near', 'far', 'blocked']) await this.untilCalls(name, 'answered');
-    await this.sh(`server() { kubectl -n sigil exec sigil-server-0 -- sigil-server "$@"; }
+    await this.sh(`server() { kubectl -n sigil exec service/sigil-server -- sigil-server "$@"; }
       server entry create -spiffeID spiffe://example.org/by-hand -parentID spiffe://example.org/vm -selector unix:uid:7
       server mesh block -spiffeID spiffe://example.org/ns/shop/sa/blocked
       token=$(server token generate | sed -n 's/^Token: //p')
@@ -166,6 +172,12 @@ export class Drill {
       return true;
     };
     await eventually('k8s check says so', check, { everyMs: 4000 });
+  }
+
+  /** Waits until `sigil k8s check` fails with the output that a section of docs/outages.md shows. */
+  untilOutage(heading: string): Promise<void> {
+    const { source } = readPage('docs/outages.md').outputOf(heading);
+    return this.untilCheck(new RegExp(`${source}[^]*FAILED`));
   }
 
   /** Node n2 loses its link and stands still. */

@@ -61,6 +61,7 @@ suite('servers on PostgreSQL', { skip, timeout: 2_400_000 }, () => {
       await drill.untilCheck(
         /missing +a datastore that answers\n.*\n.*bring the database back[^]*FAILED/,
       );
+      await drill.untilOutage('When the database is unreachable');
       await drill.sh(restartAgents);
       await sleep(outageMs);
       await assertAlert(drill.sigil, 'SigilDatastoreUnreachable');

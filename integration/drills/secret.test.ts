@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { readPage } from '../harness/page.ts';
 import { eventually, when } from '../harness/poll.ts';
@@ -11,6 +13,18 @@ const skip = reasonToSkip({ like: 'kubeadm' });
 const [move = ''] = readPage('docs/storage.md').commandsOf('From a volume to the Secret');
 const [fillSecret, ...dropVolume] = move.split('\n');
 const servers = 'app.kubernetes.io/name=sigil-server';
+const deleteSecrets = 'kubectl -n sigil delete secret sigil-state-primary sigil-state';
+const readHolder = (drill: Drill) =>
+  drill.sh('kubectl -n sigil get secret sigil-state-primary -o jsonpath={.data.holder}');
+
+/** Loses the server's pod and both Secrets, which a running server would create again. */
+async function loseState(drill: Drill): Promise<void> {
+  await drill.sh(`kubectl -n sigil scale deployment sigil-server --replicas=0
+    while kubectl -n sigil get pods | grep -q sigil-server; do sleep 1; done
+    ${deleteSecrets}
+    kubectl -n sigil scale deployment sigil-server --replicas=1`);
+  await drill.untilOutage('A lost Secret');
+}
 
 suite('a server that keeps its state in a Secret', { skip, timeout: 2_400_000 }, () => {
   let drill: Drill;
@@ -56,28 +70,34 @@ suite('a server that keeps its state in a Secret', { skip, timeout: 2_400_000 },
     },
   );
 
-  test('a running server fills a deleted Secret again, and refuses changes until then', async (t) => {
+  test('a running server creates deleted Secrets again, and refuses changes while it may not', async (t) => {
     await isMoved(t);
     await drill.underTraffic(t, async () => {
-      await drill.sh('kubectl -n sigil delete secret sigil-state');
+      await drill.sh(`kubectl -n sigil delete rolebinding sigil-server; ${deleteSecrets}`);
       await assert.rejects(
         drill.sh('sigil unblock spiffe://example.org/ns/shop/sa/blocked'),
         /unable to write the Secret/,
       );
-      await drill.untilCheck(/missing +a state Secret.*\n.*not found\n.*helm upgrade[^]*FAILED/);
+      await drill.untilOutage('A Secret that cannot be written');
       await assertAlert(drill.sigil, 'SigilStateSecretNotWritable');
       await drill.set('');
     });
+    await drill.sh('kubectl -n sigil get secret sigil-state-primary sigil-state');
   });
 
-  test('helm rollback brings the server back after an upgrade to a missing image', async (t) => {
+  test('the old server keeps serving after an upgrade to a missing image, until the rollback', async (t) => {
     await isMoved(t);
+    const holder = await readHolder(drill);
     await drill.underTraffic(t, async () => {
-      await drill.set('--set server.image.tag=missing');
-      await drill.untilCheck(/cannot get its image.*helm rollback[^]*FAILED/);
-      await assertAlert(drill.sigil, 'SigilNoServer');
-      await drill.sh('helm rollback sigil -n sigil --wait');
+      await assert.rejects(drill.set('--set server.image.tag=missing --wait --timeout 20s'));
+      await drill.untilCheck(/agents that are connected: 2[^]*\n0 missing/);
+      await drill.sh(readPage('docs/outages.md').commandsOf('A failed upgrade')[0]);
+      await drill.sh('kubectl -n sigil rollout status deployment/sigil-server');
+      await drill.sh(
+        "while kubectl -n sigil get pods | grep -q 'server.*Terminating'; do sleep 1; done",
+      );
     });
+    assert.equal(await readHolder(drill), holder);
     await drill.assertSameState();
   });
 
@@ -102,16 +122,14 @@ suite('a server that keeps its state in a Secret', { skip, timeout: 2_400_000 },
           /the server was replaced before/,
         );
 
-        const holder = () =>
-          drill.sh('kubectl -n sigil get secret sigil-state -o jsonpath={.data.holder}');
-        const successor = await holder();
+        const successor = await readHolder(drill);
         await drill.returnNode();
         await eventually('the old pod is gone', async () =>
           when(
             (await drill.sh(`kubectl -n sigil get pods -l ${servers} -o name | wc -l`)) === '1\n',
           ),
         );
-        assert.equal(await holder(), successor);
+        assert.equal(await readHolder(drill), successor);
         await drill.untilCheck(/agents that are connected: 2/);
         await drill.untilCalls('far', 'answered');
       },
@@ -124,12 +142,21 @@ suite('a server that keeps its state in a Secret', { skip, timeout: 2_400_000 },
     await isMoved(t);
     await drill.backUp();
     await drill.underTraffic(t, async () => {
-      await drill.sh(
-        `kubectl -n sigil delete secret sigil-state; kubectl -n sigil delete pods -l ${servers}`,
-      );
-      await drill.set('');
-      await drill.untilCheck(/the server has no valid root.*Restore a backup[^]*FAILED/);
+      await loseState(drill);
       await drill.sh(readPage('docs/helm.md').commandsOf('Back up and restore').slice(1).join(''));
+    });
+    await drill.assertSameState();
+  });
+
+  test('a copy of the primary Secret brings the state back after that loss', async (t) => {
+    await isMoved(t);
+    const copy = await drill.sh('kubectl -n sigil get secret sigil-state-primary -o json');
+    const path = join(drill.sigil.cluster.folder, 'copy.json');
+    writeFileSync(path, copy);
+    await drill.underTraffic(t, async () => {
+      await loseState(drill);
+      const [putBack] = readPage('docs/helm.md').consoleOf('Back up and restore');
+      await drill.sh(`COPY='${path}'\n${putBack}`);
     });
     await drill.assertSameState();
   });

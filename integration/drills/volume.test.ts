@@ -8,7 +8,7 @@ import { Drill } from './drill.ts';
 
 const skip = reasonToSkip({ like: 'kubeadm' });
 const page = readPage('docs/outages.md');
-const [loseVolume, acceptNewRoot = ''] = page.commandsOf('A lost volume');
+const [loseVolume] = page.commandsOf('A lost volume');
 const checkAgent = `kubectl -n sigil exec daemonset/sigil-agent -- sigil-agent k8s check -config /etc/sigil/agent.conf -expandEnv`;
 
 suite('a server with the default volume', { skip, timeout: 2_400_000 }, () => {
@@ -35,7 +35,7 @@ suite('a server with the default volume', { skip, timeout: 2_400_000 }, () => {
     await drill.backUp();
     await drill.underTraffic(t, async () => {
       await drill.sh(loseVolume);
-      await drill.untilCheck(/the server has no valid root.*Restore a backup[^]*FAILED/);
+      await drill.untilOutage('A lost volume');
       await assertAlert(drill.sigil, 'SigilRootMissing');
       await assert.rejects(drill.sh(checkAgent), { stdout: /missing +a sync with the server/ });
       await drill.sh(readPage('docs/helm.md').commandsOf('Back up and restore').slice(1).join(''));
@@ -47,9 +47,9 @@ suite('a server with the default volume', { skip, timeout: 2_400_000 }, () => {
     await isUpgraded(t);
     await drill.underTraffic(t, async () => {
       await drill.set('--set server.image.tag=missing');
-      await drill.untilCheck(/cannot get its image.*then delete the pod[^]*FAILED/);
+      await drill.untilOutage('A failed upgrade');
       await assertAlert(drill.sigil, 'SigilNoServer');
-      await drill.sh(page.commandsOf('A failed upgrade')[0]);
+      await drill.sh(page.commandsOf('A failed upgrade').join(''));
     });
   });
 
@@ -61,6 +61,7 @@ suite('a server with the default volume', { skip, timeout: 2_400_000 }, () => {
       async () => {
         await drill.loseServerNode({ isPoweredOff: true });
         await drill.sh('kubectl wait node/n2 --for=condition=Ready=Unknown --timeout=300s');
+        await drill.untilOutage('A dead node');
         await drill.untilCheck(/does not answer.*out-of-service[^]*FAILED/);
         await assertAlert(drill.sigil, 'SigilServerAway');
         await drill.sh(release);
@@ -73,17 +74,17 @@ suite('a server with the default volume', { skip, timeout: 2_400_000 }, () => {
     await drill.assertSameState();
   });
 
-  test('after consent to a new root, the checks fail until the agents have restarted', async (t) => {
+  test('after consent to a new root, the agents take it from the ConfigMap without a restart', async (t) => {
     await isUpgraded(t);
-    const steps = acceptNewRoot.trim().split('\n');
+    const agentPods = () =>
+      drill.sh('kubectl -n sigil get pods -l app.kubernetes.io/name=sigil-agent -o name');
+    const before = await agentPods();
     await drill.sh(loseVolume);
-    await drill.untilCheck(/the server has no valid root/);
-    await drill.sh(steps.slice(0, -1).join('\n'));
-    await drill.untilCheck(/Node n1, n2: the agent has not attested.*\n.*restart[^]*FAILED/);
-    await assert.rejects(drill.sh(checkAgent), { stdout: /the server has another root/ });
+    await drill.untilOutage('A lost volume');
     await assertAlert(drill.sigil, 'SigilAgentCannotSync');
-    await drill.sh(steps.at(-1));
+    await drill.sh(page.commandsOf('A new root').join(''));
     await drill.untilCheck(/agents that are connected: 2[^]*\n0 missing/);
     await drill.untilCalls('far', 'answered');
+    assert.equal(await agentPods(), before);
   });
 });

@@ -13,6 +13,17 @@ export function readPage(path: string) {
   return {
     /** The commands of a section, a string for each block. */
     commandsOf: (heading: string) => find(heading, /^ *```sh\n([^]*?)^ *```$/gm),
+    /** The one-line commands of a section that follow a prompt. */
+    consoleOf: (heading: string) => find(heading, /^ *\$ (.+)$/gm),
+    /** The YAML blocks of a section. */
+    yamlOf: (heading: string) => find(heading, /^```yaml\n([^]*?)^```$/gm),
+    /** Returns a pattern for a section's first sample of output, in which `…` stands for any text of a line. */
+    outputOf(heading: string): RegExp {
+      const [sample] = find(heading, /^ *```text\n([^]*?)^ *```$/gm);
+      if (sample === undefined) throw new Error(`"${heading}" in ${path} shows no output`);
+      const literal = sample.trim().replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&');
+      return new RegExp(literal.replaceAll('…', '.*').replaceAll(/\s+/g, '\\s+'));
+    },
     /** The first line of each numbered step of a section. */
     stepsOf: (heading: string) => find(heading, /^\d+\. (.+)$/gm),
     /** The rows of a section's table, without its head. */

@@ -16,10 +16,10 @@ export interface Rendered {
 export const manifestsFolder = join(import.meta.dirname, '../../manifests');
 export const chartFolder = join(manifestsFolder, 'chart');
 
-/** Returns the path of Helm. The first call on a machine blocks while it is installed. */
-export function helmPath(): string {
+/** Returns the path of Helm 4, or of Helm 3. The first call on a machine blocks while it is installed. */
+export function helmPath(major: '3' | '4' = '4'): string {
   const setup = join(import.meta.dirname, '../setup-helm.sh');
-  return execFileSync('bash', [setup], { encoding: 'utf8' }).trim();
+  return execFileSync('bash', [setup, major], { encoding: 'utf8' }).trim();
 }
 
 /** Runs `helm template`, which contacts no cluster. Throws with Helm's error output. */

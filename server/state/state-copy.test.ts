@@ -13,6 +13,9 @@ const [primary, mirror] = ['sigil-state-primary', 'sigil-state'];
 const wentBack = 'A Secret holds an older state than the server, which writes its own';
 const hasDiverged = 'Two copies of the state have diverged; the server continues with one';
 
+const withoutLineage = (data: Record<string, string>) =>
+  Object.fromEntries(Object.entries(data).filter(([key]) => key !== 'lineage'));
+
 function cluster(t: TestContext) {
   const api = new FakeSecrets();
   const start = async (folder?: string) => {
@@ -34,7 +37,7 @@ function cluster(t: TestContext) {
     api.forbidden.add(primary);
     await run(undefined, ...names);
     api.forbidden.clear();
-    const { lineage: _written, ...others } = api.dataOf(mirror);
+    const others = withoutLineage(api.dataOf(mirror));
     api.create(mirror, lineage === undefined ? others : { ...others, lineage });
   };
   /** Copies both Secrets, and returns the function that puts the named ones back. */
@@ -104,7 +107,7 @@ test('a restarted server keeps its folder when both Secrets have gone back', asy
 test('an older copy of 0.5 that is patched over the mirror does not pass for later writes of 0.5', async (t) => {
   const { api, run } = cluster(t);
   await run(undefined, 'a');
-  const { lineage: _lineage, ...old } = api.dataOf(mirror);
+  const old = withoutLineage(api.dataOf(mirror));
   await run(undefined, 'b');
   api.create(mirror, { ...api.dataOf(mirror), ...old });
   assert.equal((await run(undefined)).all, 'ab');

@@ -25,7 +25,7 @@ import type { StateConfig } from './state-config.ts';
 import { chooseCopy, findCopy, includes, packLineage } from './state-copy.ts';
 import type { Lineage, StateCopy } from './state-copy.ts';
 import { checkSpace, findUnpacked, maxSecretBytes, pack, packState } from './state-format.ts';
-import type { StateSource, StoredState } from './state-format.ts';
+import type { StateSource } from './state-format.ts';
 import { keyFilesIn, keysStillValid, readKeyFiles, storedKeysOf } from './stored-keys.ts';
 import type { KeyFiles } from './stored-keys.ts';
 import { findTraffic, packTraffic, trafficTables } from './stored-traffic.ts';
@@ -226,7 +226,7 @@ export class StateSecrets {
   #continueWith(copy: StateCopy): void {
     this.#own = copy;
     this.#loaded = { installation: copy.installation || randomUUID(), writers: copy.writers };
-    this.#keyFiles = keyFilesIn((findUnpacked(copy.values.state) ?? {}) as StoredState);
+    this.#keyFiles = keyFilesIn(findUnpacked(copy.values.state) ?? {});
   }
 
   #fill(copy: StateCopy, { traffic }: SecretData, lastHolder: Buffer | undefined): string[] {

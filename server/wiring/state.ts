@@ -65,7 +65,7 @@ async function waitForTurn(
 ): Promise<void> {
   const startedAtMs = clock.monotonic();
   for (let logged; ;) {
-    const reason = await secrets.findReasonToWait(config.replacePublishedRoot === true);
+    const reason = await secrets.findReasonToWait(config.replacePublishedRoot);
     if (reason === undefined) return;
     waitingFor?.(reason);
     if (reason !== logged) log.info('Waiting before claiming the state Secret', { reason });

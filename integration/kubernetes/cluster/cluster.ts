@@ -87,7 +87,7 @@ export interface ClusterOptions {
   readonly images?: readonly Image[];
   /** Extra image names, each mapping a name in a manifest to a name from `images`. */
   readonly aliases?: Readonly<Record<string, string>>;
-  /** Uses the real add-ons, as kubeadm, kind and minikube do, in place of stand-ins. See up.sh. */
+  /** Uses the real add-ons, as kubeadm, kind and minikube do, in place of stand-ins. See up.sh. In tier 1, it only chooses the version. */
   readonly like?: 'kubeadm';
   /** An additional audience of the API server. */
   readonly apiAudience?: string;

@@ -13,6 +13,7 @@
 # --like kubeadm: tier 2 as kubeadm, kind and minikube set it up: kubelets with certificates that they sign
 #         themselves, kube-proxy, CoreDNS; and pods of a `system-` priority only where a quota names them, as on GKE.
 #         With SIGIL_CILIUM set to values of its chart, Cilium replaces the CNI bridge and kube-proxy; see cilium.sh.
+#         In tier 1, it chooses that version of Kubernetes, which needs no build.
 #
 # --only-pod: a tier 2 node without a control plane, which is ready when this static pod runs. It suits an emulated machine.
 #
@@ -42,7 +43,6 @@ while [ $# -gt 0 ]; do
 done
 [[ $tier =~ ^[12]$ ]] || fail 'say --tier 1 or --tier 2'
 [ -n "$run" ] || fail 'say --run FOLDER'
-[ -z "$like" ] || [ "$tier" = 2 ] || fail '--like needs --tier 2'
 
 if [ "$tier" = 1 ]; then "$here/packages.sh"; else "$here/packages.sh" --node; fi
 bin=$("$here/build.sh" ${version:+--version "$version"} ${like:+--like "$like"})
