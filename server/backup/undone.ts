@@ -1,5 +1,4 @@
 // Finds the blocks, bans and revocations that a restore undoes, and carries the first two over.
-import type { SQLOutputValue } from 'node:sqlite';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import { Connection } from '../datastore/sqlite/connection.ts';
@@ -7,7 +6,7 @@ import { readDatabase, type RowReader } from '../datastore/sqlite/copy.ts';
 import { migrate } from '../datastore/sqlite/migrations.ts';
 import { readJournalCas, readPublishedAuthorities, type StoredAuthority } from './authorities.ts';
 
-type Row = Readonly<Record<string, SQLOutputValue>>;
+type Row = ReturnType<RowReader['all']>[number];
 
 /** What the present state has and a backup lacks. */
 export interface Undone {

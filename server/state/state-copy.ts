@@ -5,7 +5,7 @@ import type { SecretData } from './claimed-secret.ts';
 import { findUnpacked, pack, type StateSource } from './state-format.ts';
 
 /** A server process, and how many writes it had begun. */
-export type Writer = readonly [id: string, writes: number];
+type Writer = readonly [id: string, writes: number];
 
 /** The history of a copy. */
 export interface Lineage {
