@@ -13,6 +13,7 @@ export function withMinimumDurations(server: ServerBlock, warnings: string[]): S
     'default_jwt_svid_ttl',
     'default_x509_svid_ttl',
     'prune_attested_nodes_expired_for',
+    'single_use_agent_ttl',
   ] as const) {
     const ms = server[key];
     if (ms !== undefined) raised[key] = raiseToMinimum(key, ms, 1_000, warnings);
@@ -33,6 +34,7 @@ export function ttlWarnings(server: ServerBlock): string[] {
     ['default_x509_svid_ttl', server.default_x509_svid_ttl],
     ['default_jwt_svid_ttl', server.default_jwt_svid_ttl],
     ['agent_ttl', server.agent_ttl ?? 0],
+    ['single_use_agent_ttl', server.single_use_agent_ttl ?? 0],
   ] as const;
   return rows
     .filter(([, ttl]) => ttl > maxTtlMs)

@@ -36,12 +36,17 @@ export interface ServerConfig {
   readonly consoleSocketPath?: string;
   readonly adminIds: ReadonlySet<SpiffeId>;
   readonly agentTtlMs: number;
+  /** For agents that cannot attest again, and so are locked out once their X509-SVID expires. */
+  readonly singleUseAgentTtlMs: number;
+  /** Whether sidecars refuse an agent's own X509-SVID as a caller unless a policy names it. */
+  readonly refusesAgentCallers: boolean;
   /** How long past its recorded expiry an agent is served while the datastore cannot be written. */
   readonly outageLimitMs: number;
   readonly x509SvidTtlMs: number;
   readonly jwtSvidTtlMs: number;
   readonly ca: {
     readonly ttlMs: number;
+    readonly backdateMs: number;
     readonly keyType: KeyType;
     readonly jwtKeyType: KeyType;
     readonly subject?: DistinguishedName;
@@ -162,6 +167,7 @@ function resolveConfig(
   const attempt = attempts(report);
   const fail = (key: string, message: string) => report.add({ path: `server.${key}`, message });
   const { experimental } = server;
+  const agentTtlMs = server.agent_ttl ?? server.default_x509_svid_ttl;
   const trustDomain = attempt('trust_domain', () =>
     parseTrustDomain(required(server.trust_domain)),
   );
@@ -183,7 +189,9 @@ function resolveConfig(
     adminIds: attempt('admin_ids', () => new Set(server.admin_ids.map(parseSpiffeId))),
     outageLimitMs:
       server.datastore_outage_limit ?? (server.enrollment.production ? 0 : 12 * 3_600_000),
-    agentTtlMs: server.agent_ttl ?? server.default_x509_svid_ttl,
+    agentTtlMs,
+    singleUseAgentTtlMs: server.single_use_agent_ttl ?? agentTtlMs,
+    refusesAgentCallers: server.refuse_agent_callers,
     x509SvidTtlMs: server.default_x509_svid_ttl,
     jwtSvidTtlMs: server.default_jwt_svid_ttl,
     ca: resolveCa(server, attempt),
@@ -281,6 +289,7 @@ function resolveCa(server: ServerBlock, attempt: Attempt): ServerConfig['ca'] {
   const name = subject === undefined ? [] : nameOf(subject);
   return {
     ttlMs: server.ca_ttl,
+    backdateMs: server.certificate_backdate,
     keyType,
     jwtKeyType: jwtKeyType ? attempt('jwt_key_type', () => parseKeyType(jwtKeyType)) : keyType,
     ...(name.length > 0 && { subject: name }),

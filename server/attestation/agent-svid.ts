@@ -17,8 +17,14 @@ export interface AgentSigner {
   signAgentX509Svid(
     spiffeId: SpiffeId,
     publicKeyDer: Uint8Array,
-    extension?: { readonly serialNumber: Uint8Array; readonly ttlMs: number },
+    terms: SvidTerms,
   ): Promise<AgentSvid>;
+}
+
+interface SvidTerms {
+  /** Decides the lifetime. */
+  readonly canReattest: boolean;
+  readonly extension?: { readonly serialNumber: Uint8Array; readonly maxTtlMs: number };
 }
 
 /** Verifies a CSR's signature and returns its public key. Throws CSR_INVALID. */

@@ -149,7 +149,7 @@ export class Agents {
     // Otherwise this renewal would overwrite the caller's serial number, and a lost answer would lock the agent out.
     if (standsFor(serialNumber, agent.newSerialNumber)) await this.#promote(agent);
     log.info('Renewing agent SVID', { agent_id: id });
-    const svid = await signer.signAgentX509Svid(id, provenKey(csrDer));
+    const svid = await signer.signAgentX509Svid(id, provenKey(csrDer), { canReattest: false });
     const recorded = await store.setRenewal(id, svid.serialNumber, svid.notAfterMs, clock.now());
     if (!recorded) throw notFound();
     await follower.catchUp();

@@ -151,11 +151,13 @@ export class Attestation {
     csrDer: Uint8Array,
     enrolled: Enrolled | undefined,
   ): Promise<AgentSvid> {
-    const { agentId } = attestation;
+    const { agentId, canReattest } = attestation;
     const known = await this.#options.store.find(agentId);
     if (known?.serialNumber === '') throw banned();
     if (known !== undefined && attestation.isFirstUseOnly) throw attestedBefore(agentId);
-    const svid = await this.#options.signer.signAgentX509Svid(agentId, provenKey(csrDer));
+    const svid = await this.#options.signer.signAgentX509Svid(agentId, provenKey(csrDer), {
+      canReattest,
+    });
     await this.#record(type, attestation, svid, enrolled);
     await this.#options.follower.catchUp();
     return svid;

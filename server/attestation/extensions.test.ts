@@ -37,15 +37,15 @@ async function setUp(t: TestContext, { canReattest = false, limitMs = 12 * hourM
   const follower = new ChangeFollower({ ...host, changes, mirrors, contact, pollMs: 5000 });
   let signed = 0;
   const signer: AgentSigner = {
-    signAgentX509Svid: async (spiffeId, _, extension) => ({
+    signAgentX509Svid: async (spiffeId, _, { extension }) => ({
       spiffeId,
       chainDer: [],
-      notAfterMs: host.clock.now() + (extension?.ttlMs ?? hourMs),
+      notAfterMs: host.clock.now() + Math.min(hourMs, extension?.maxTtlMs ?? Infinity),
       serialNumber: extension ? decimalOf(extension.serialNumber) : String(++signed),
     }),
   };
   const parts = { ...host, store, index, contact, follower, signer };
-  const extensions = new Extensions({ ...parts, limitMs, ttlMs: hourMs });
+  const extensions = new Extensions({ ...parts, limitMs });
   const attest = async (changed: Partial<NodeAttestation> = {}, type = 'pop') => {
     const proof = { agentId, canReattest, selectors: selectorsOf('pod:1', 'zone:a'), ...changed };
     const attestation = new Attestation({

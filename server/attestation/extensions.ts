@@ -12,7 +12,6 @@ import { createExtensionSerial, type RecordedSvid } from './extension-rules.ts';
 interface ExtensionsOptions {
   /** How long after the recorded SVID the last extension expires. With 0, there are none. */
   readonly limitMs: number;
-  readonly ttlMs: number;
   readonly index: AgentIndex;
   readonly contact: Pick<DatastoreContact, 'failure' | 'watchWrite'>;
   readonly signer: AgentSigner;
@@ -59,16 +58,17 @@ export class Extensions {
   }
 
   async #extend({ agentId, csrDer, findBasis }: SvidOrder): Promise<AgentSvid | undefined> {
-    const { clock, index, limitMs, log, signer, ttlMs } = this.#options;
+    const { clock, index, limitMs, log, signer } = this.#options;
     const agent = index.get(agentId);
-    const basis = agent && findBasis(agent);
+    if (agent === undefined) return undefined;
+    const basis = findBasis(agent);
     if (limitMs === 0 || basis === undefined || csrDer === undefined) return undefined;
     const endMs = basis.expiresAtMs + limitMs;
     const leftMs = endMs - clock.now();
     if (leftMs < minTtlMs) return undefined;
     const svid = await signer.signAgentX509Svid(agentId, provenKey(csrDer), {
-      serialNumber: createExtensionSerial(basis.serialNumber),
-      ttlMs: Math.min(ttlMs, leftMs),
+      canReattest: agent.canReattest,
+      extension: { serialNumber: createExtensionSerial(basis.serialNumber), maxTtlMs: leftMs },
     });
     this.#count.inc();
     log.warn('Extended an agent without the datastore; datastore_outage_limit ends at expires_at', {

@@ -38,6 +38,8 @@ export interface CaManagerOptions {
   /** Defaults to `caKeyType`. */
   readonly jwtKeyType?: KeyType;
   readonly caSubject?: DistinguishedName;
+  /** Defaults to SPIRE's. */
+  readonly backdateMs?: number;
   readonly keys: KeyManager;
   readonly store: CaStore;
   readonly clock: Clock;
@@ -96,7 +98,7 @@ export class CaManager {
     this.profile = {
       trustDomain,
       caSubject: options.caSubject ?? spireProfile.caSubject,
-      backdateMs: spireProfile.backdateMs,
+      backdateMs: options.backdateMs ?? spireProfile.backdateMs,
     };
     this.#upstream = this.#upstreamClient();
     const source = this.#upstream ?? selfSigned(this.profile, caTtlMs, this.composers);

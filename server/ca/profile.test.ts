@@ -21,10 +21,11 @@ const clock = new FakeClock();
 const web = parseSpiffeId('spiffe://example.org/web');
 const hour = 3_600_000;
 
-async function createCa(caKeyType: KeyType = 'ec-p256') {
+async function createCa(caKeyType: KeyType = 'ec-p256', backdateMs = 10_000) {
   const manager = new CaManager({
     trustDomain,
     caTtlMs: 24 * hour,
+    backdateMs,
     caKeyType,
     jwtKeyType: 'ec-p256',
     keys: createMemoryKeyManager(),
@@ -193,4 +194,14 @@ test('X509-SVID serial numbers are positive, at most 128 bits and unique', async
   for (let at = 0; at < 64; at++) serials.add((await signer.signX509Svid(request)).serialNumber);
   assert.equal(serials.size, 64);
   assert.ok([...serials].every((serial) => BigInt(serial) > 0n && BigInt(serial) < 1n << 128n));
+});
+
+test('certificates are backdated as configured, by at most a tenth of their lifetime or 10 s', async () => {
+  const { root: backdated, signer: backdating } = await createCa('ec-p256', 300_000);
+  const backdateOf = async (ttlMs: number) =>
+    clock.now() - (await backdating.signX509Svid({ ...request, ttlMs })).notBeforeMs;
+  assert.equal(backdated.notBeforeMs, clock.now() - 300_000);
+  assert.equal(await backdateOf(hour), 300_000);
+  assert.equal(await backdateOf(hour / 3), 120_000);
+  assert.equal(await backdateOf(20_000), 10_000);
 });

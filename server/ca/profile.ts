@@ -22,7 +22,7 @@ export interface CertificateProfile {
   readonly trustDomain: TrustDomain;
   /** `ca_subject`; C=US, O=SPIFFE by default. */
   readonly caSubject: DistinguishedName;
-  /** How far not-before is backdated, to tolerate clocks that are behind. */
+  /** How far not-before is backdated at most, to tolerate clocks that are behind. */
   readonly backdateMs: number;
 }
 
@@ -64,7 +64,7 @@ export function selfSignedCaTemplate(
     serialNumber,
     issuerDer: subjectDer,
     subjectDer,
-    notBeforeMs: nowMs - profile.backdateMs,
+    notBeforeMs: nowMs - backdateMsOf(profile, request.ttlMs),
     notAfterMs: nowMs + request.ttlMs,
     publicKeyDer: request.publicKeyDer,
     extensions: caExtensions(profile, request.publicKeyDer),
@@ -168,10 +168,16 @@ function validity(
   ttlMs: number,
   nowMs: number,
 ): { notBeforeMs: number; notAfterMs: number } {
-  return {
-    notBeforeMs: nowMs - profile.backdateMs,
-    notAfterMs: Math.min(nowMs + ttlMs, issuer.notAfterMs),
-  };
+  const notAfterMs = Math.min(nowMs + ttlMs, issuer.notAfterMs);
+  return { notBeforeMs: nowMs - backdateMsOf(profile, notAfterMs - nowMs), notAfterMs };
+}
+
+/**
+ * Limits the backdate to a tenth of the lifetime, or to SPIRE's if that is more. Holders renew
+ * halfway between a certificate's two dates, so a short-lived one would otherwise be due at once.
+ */
+function backdateMsOf(profile: Pick<CertificateProfile, 'backdateMs'>, ttlMs: number): number {
+  return Math.min(profile.backdateMs, Math.max(spireProfile.backdateMs, ttlMs / 10));
 }
 
 /** Returns a number from 1 to 2^128 - 1. */

@@ -33,3 +33,10 @@ test('bundleGraceMs is the CA lifetime, but at most a day', () => {
   assert.equal(bundleGraceMs(minute), minute);
   assert.equal(bundleGraceMs(365 * day), day);
 });
+
+test('a CA of ten years is prepared 180 days before its expiry, and shortens no SVID of 90 days', () => {
+  const lifetime = { issuedAtMs: 1_000, notAfterMs: 1_000 + 3650 * day };
+  assert.equal(lifetime.notAfterMs - prepareAtMs(lifetime), 180 * day);
+  assert.equal(lifetime.notAfterMs - activateAtMs(lifetime), 90 * day);
+  assert.equal(maxSvidTtlMs(3650 * day), 90 * day);
+});

@@ -1,5 +1,12 @@
 const dayMs = 86_400_000;
 
+/**
+ * An authority of five years or more is replaced earlier than SPIRE would. With SPIRE's 30 and 7
+ * days, a machine that is off for a month could miss the next root, and its X509-SVID would be cut
+ * short to the old root's expiry.
+ */
+const longLived = { fromMs: 5 * 365 * dayMs, prepareMs: 180 * dayMs, activateMs: 90 * dayMs };
+
 /** An authority's validity period. */
 interface Lifetime {
   readonly issuedAtMs: number;
@@ -8,17 +15,20 @@ interface Lifetime {
 
 /**
  * Returns when to prepare the next authority: half the lifetime, at most 30 days, before expiry.
+ * See `longLived` for the exception.
  */
 export function prepareAtMs(current: Lifetime): number {
-  return current.notAfterMs - Math.min(lengthOf(current) / 2, 30 * dayMs);
+  const lengthMs = lengthOf(current);
+  if (lengthMs >= longLived.fromMs) return current.notAfterMs - longLived.prepareMs;
+  return current.notAfterMs - Math.min(lengthMs / 2, 30 * dayMs);
 }
 
 /**
  * Returns when to activate the next authority: a sixth of the lifetime, at most 7 days, before
- * expiry.
+ * expiry. See `longLived` for the exception.
  */
 export function activateAtMs(current: Lifetime): number {
-  return current.notAfterMs - Math.min(lengthOf(current) / 6, 7 * dayMs);
+  return current.notAfterMs - maxSvidTtlMs(lengthOf(current));
 }
 
 /**
@@ -26,7 +36,7 @@ export function activateAtMs(current: Lifetime): number {
  * warning.
  */
 export function maxSvidTtlMs(caTtlMs: number): number {
-  return Math.min(caTtlMs / 6, 7 * dayMs);
+  return caTtlMs >= longLived.fromMs ? longLived.activateMs : Math.min(caTtlMs / 6, 7 * dayMs);
 }
 
 /**

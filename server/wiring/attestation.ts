@@ -32,7 +32,7 @@ export async function startAttestation(
   tokens: TokenServices | undefined,
 ): Promise<AttestationFeature> {
   const { audit, clock, config, env, log, metrics, pluginHost, plugins } = context;
-  const { agentSpiffeIdAsSelector, agentTtlMs: ttlMs, trustDomain } = config;
+  const { agentSpiffeIdAsSelector, agentTtlMs, singleUseAgentTtlMs, trustDomain } = config;
   const { bindings, bundles, contact, entries, follower, reads, store } = cache;
   const { gate } = enrollment;
   const reviewerFiles = new ReviewerFiles(clock);
@@ -53,12 +53,19 @@ export async function startAttestation(
   await enrollment.checkClusters();
 
   const signer: AgentSigner = {
-    signAgentX509Svid: (spiffeId, publicKeyDer, extension) =>
-      authority.signer.signAgentX509Svid({ spiffeId, publicKeyDer, ttlMs, ...extension }),
+    signAgentX509Svid(spiffeId, publicKeyDer, { canReattest, extension }) {
+      const ttlMs = canReattest ? agentTtlMs : singleUseAgentTtlMs;
+      return authority.signer.signAgentX509Svid({
+        spiffeId,
+        publicKeyDer,
+        ttlMs: Math.min(ttlMs, extension?.maxTtlMs ?? Infinity),
+        ...(extension && { serialNumber: extension.serialNumber }),
+      });
+    },
   };
   const shared = { trustDomain, store: store.agents, follower, signer, clock, log };
   const cached = { ...shared, index: cache.agents, contact };
-  const extensions = new Extensions({ ...cached, limitMs: config.outageLimitMs, ttlMs, metrics });
+  const extensions = new Extensions({ ...cached, limitMs: config.outageLimitMs, metrics });
   const agents = new Agents({ ...cached, bindings, extensions });
   const attestation = new Attestation({
     ...shared,

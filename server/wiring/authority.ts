@@ -84,6 +84,7 @@ async function startCa(
   const ca = new CaManager({
     trustDomain: config.trustDomain,
     caTtlMs: config.ca.ttlMs,
+    backdateMs: config.ca.backdateMs,
     caKeyType: config.ca.keyType,
     jwtKeyType: config.ca.jwtKeyType,
     ...(config.ca.subject !== undefined && { caSubject: config.ca.subject }),
