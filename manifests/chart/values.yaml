@@ -48,6 +48,9 @@ server:
   remoteAccess: false
   # Runs the server's pods without starting the server, so that you can restore a backup.
   maintenance: false
+  # short or long. With long, the root lasts ten years instead of a day, and a machine that joined with a token may be off for a month. A
+  # stolen backup then works until you replace the CA; see docs/ca-rotation.md.
+  lifetimes: short
   # The image of the server, the webhook and the console.
   image: { repository: sigil-server }
   # The nodes on which the server may run.

@@ -28,6 +28,36 @@ SERVER_ADDRESS: {{ .Values.agent.serverAddress | default (printf "sigil-server.%
 {{- if (($keys).vault).address }}hashicorp_vault{{ else if (($keys).awsKms).region }}aws_kms{{ else }}disk{{ end }}
 {{- end }}
 
+{{/* With --reuse-values from 0.5, the value is absent. */}}
+{{- define "sigil.hasLongLifetimes" }}
+{{- if eq (.Values.server.lifetimes | default "short") "long" }}true{{ end }}
+{{- end }}
+
+{{/* Not empty if another CA signs the server's. Of extraPlugins, only the text is known. */}}
+{{- define "sigil.hasUpstream" }}
+{{- with .Values.server }}
+{{- if or .upstreamSpire.address (.upstreamCertManager).issuer (include "sigil.setsKey" (list .extraPlugins "UpstreamAuthority")) }}true{{ end }}
+{{- end }}
+{{- end }}
+
+{{/* (list HCL KEY): not empty if a line has the key, and is no comment. */}}
+{{- define "sigil.setsKey" }}
+{{- if regexMatch (printf `(?m)^[ \t]*([^#/\s].*)?\b%s\b` (last .)) (first . | default "") }}true{{ end }}
+{{- end }}
+
+{{/*
+Not empty if the server's image has the keys that came with 0.6. An earlier server would not start with them. A pinned tag or digest that
+names no version may be of any release, so it counts only together with server.lifetimes=long. The tag dev is built from this checkout.
+*/}}
+{{- define "sigil.serverKnowsLifetimes" }}
+{{- $image := .Values.server.image }}
+{{- $tag := $image.tag | default .Values.image.tag | default "" | toString }}
+{{- $version := regexFind `^v?(0|[1-9]\d{0,2})\.(0|[1-9]\d*)\.(0|[1-9]\d*)` $tag }}
+{{- if $version }}{{ if semverCompare ">=0.6.0" $version }}true{{ end }}
+{{- else if or (eq $tag "dev") (not (or $tag $image.digest)) (include "sigil.hasLongLifetimes" .) }}true
+{{- end }}
+{{- end }}
+
 {{/* The block of a cluster, from its settings. */}}
 {{- define "sigil.registration" -}}
 { {{- range $key, $value := . }}
