@@ -26,6 +26,7 @@ import { serveFeatures } from './wiring/serve-features.ts';
 import { openState } from './wiring/state.ts';
 import { startSvids } from './wiring/svids.ts';
 import { openTokens } from './wiring/tokens.ts';
+import { startTrust } from './wiring/trust.ts';
 
 export interface RunningServer {
   /** Where agents connect. */
@@ -62,6 +63,7 @@ async function start(context: ServerContext): Promise<RunningServer> {
   const { authority, tokens, enrollment, attestation } = await startCore(context, cache);
   const registration = startRegistration(context, cache, attestation);
   const federation = startFederation(context, cache, authority);
+  const trust = startTrust(context, cache, authority, federation);
   const registrar = startRegistrar(context, cache, attestation, federation);
   const mesh = startMesh(context, cache, attestation, registrar);
   const features: readonly Feature[] = [
@@ -73,6 +75,7 @@ async function start(context: ServerContext): Promise<RunningServer> {
     startSvids(context, cache, authority, registration),
     startBundles(context, cache, authority),
     federation,
+    trust,
     registrar,
     mesh,
     startConsole(context, cache, {

@@ -11,8 +11,8 @@ interface ReporterOptions {
 }
 
 /**
- * Sends holdings reports for the console. A server without a console is tried once per connection,
- * after a sync.
+ * Sends holdings reports, for the console and for a replacement of the CA. Unless the server asks
+ * for more, it gets one per connection and per bundle, after a sync.
  */
 export class HoldingsReporter {
   readonly #options: ReporterOptions;
@@ -25,6 +25,10 @@ export class HoldingsReporter {
   }
 
   reconnected(): void {
+    this.#mustAsk = true;
+  }
+
+  bundleChanged(): void {
     this.#mustAsk = true;
   }
 

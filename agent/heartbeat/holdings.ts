@@ -22,7 +22,7 @@ interface Sources {
   readonly callers: { list(): readonly Caller[] };
 }
 
-/** Describes the identities that this node's workloads hold or lack, for the console. */
+/** Describes the identities that this node's workloads hold or lack, for the server. */
 export function createHoldings({
   findOwn,
   manager,
@@ -53,6 +53,7 @@ export function createHoldings({
       envoys: new Set(open.map(({ connectionId }) => connectionId)).size,
       envoys_behind: few(open.filter(lacksBundle).map(({ nodeId }) => cut(nodeId))),
       envoy_faults: few(open.flatMap(faultsOf)).map(cut),
+      sent_at_ms: nowMs,
     };
   };
 }

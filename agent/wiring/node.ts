@@ -63,6 +63,7 @@ export function startNode(
   });
   server.on('connected', () => reporter.reconnected());
   server.on('dialled', () => reporter.reconnected());
+  changes.on('bundle', () => reporter.bundleChanged());
   server.on('answered', () => reporter.serverAnswered());
 
   const keeper = createKeeper(context, plugins, server, manager, serving);

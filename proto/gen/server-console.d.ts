@@ -81,6 +81,10 @@ export namespace sigil {
          * The CAs that the agent's own X509-SVID chains to.
          */
         own_signers: string[];
+        /**
+         * By the agent's clock.
+         */
+        sent_at_ms: number;
         static encode(message: Init<HoldingsReport>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): HoldingsReport;
       }
@@ -119,7 +123,7 @@ export namespace sigil {
       class HoldingsReceipt {
         constructor(properties?: Init<HoldingsReceipt>);
         /**
-         * When to report again; 0 for a server without a console.
+         * When to report again; 0 for only on the next connection, or when the bundle changes.
          */
         next_in_ms: number;
         static encode(message: Init<HoldingsReceipt>, writer?: Writer): Writer;

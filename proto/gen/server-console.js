@@ -431,6 +431,7 @@ export const sigil = $root.sigil = (() => {
                 HoldingsReport.prototype.envoys_behind = $util.emptyArray;
                 HoldingsReport.prototype.envoy_faults = $util.emptyArray;
                 HoldingsReport.prototype.own_signers = $util.emptyArray;
+                HoldingsReport.prototype.sent_at_ms = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
                 HoldingsReport.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -466,6 +467,8 @@ export const sigil = $root.sigil = (() => {
                     if (message.own_signers != null && message.own_signers.length)
                         for (let i = 0; i < message.own_signers.length; ++i)
                             writer.uint32(82).string(message.own_signers[i]);
+                    if (message.sent_at_ms != null && $Object.hasOwnProperty.call(message, "sent_at_ms") && (typeof message.sent_at_ms === "object" ? message.sent_at_ms.low || message.sent_at_ms.high : message.sent_at_ms !== 0))
+                        writer.uint32(88).uint64(message.sent_at_ms);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -577,6 +580,15 @@ export const sigil = $root.sigil = (() => {
                                 if (!(message.own_signers && message.own_signers.length))
                                     message.own_signers = [];
                                 message.own_signers.push(reader.stringVerify());
+                                continue;
+                            }
+                        case 11: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                    message.sent_at_ms = value;
+                                else
+                                    delete message.sent_at_ms;
                                 continue;
                             }
                         }

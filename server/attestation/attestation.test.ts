@@ -67,7 +67,7 @@ async function setUp(t: TestContext, log: Logger = silentLogger, options: Option
   const tokens = await joinToken.create({}, { trustDomain: zetaTest, clock, tokens: store.agents });
   const contact = new DatastoreContact({ clock, log, metrics: noMetrics });
   const shared = { index, contact, signer, clock, log };
-  const extensions = new Extensions({ ...shared, limitMs: 0, ttlMs: hourMs, metrics: noMetrics });
+  const extensions = new Extensions({ ...shared, limitMs: 0, metrics: noMetrics });
   const attestation = new Attestation({
     extensions,
     aliasesOf: () => new Set(),

@@ -19,6 +19,7 @@ import { serverLoggerService } from '../../common/rpc/services/server-logger.ts'
 import { holdingsService, terminalService } from '../../common/rpc/services/server-console.ts';
 import { meshService } from '../../common/rpc/services/server-mesh.ts';
 import { registrarService } from '../../common/rpc/services/server-registrar.ts';
+import { trustService } from '../../common/rpc/services/server-trust.ts';
 import { serverWatchService } from '../../common/rpc/services/server-watch.ts';
 import { svidService } from '../../common/rpc/services/svid.ts';
 import { trustDomainService } from '../../common/rpc/services/trust-domain.ts';
@@ -38,6 +39,7 @@ const methods = [
   ...Object.values(registrarService),
   ...Object.values(holdingsService),
   ...Object.values(terminalService),
+  ...Object.values(trustService),
   ...Object.values(meshService),
   ...Object.values(serverWatchService),
   ...Object.values(serverEnrollmentService),

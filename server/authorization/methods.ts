@@ -88,6 +88,7 @@ const services: Readonly<Record<string, Rules>> = {
   },
   'sigil.server.v1.Watch': { WatchChanges: agents },
   'sigil.server.v1.Holdings': { Report: agents },
+  'sigil.server.v1.Trust': { GetRotationStatus: operators, GetTrustHealth: operators },
   'sigil.server.v1.Terminal': { GetSheet: localOnly },
   'sigil.server.v1.Mesh': {
     WatchTable: agents,

@@ -11,11 +11,6 @@ export interface KindRules<T extends Authority> {
   /** The name in error messages, such as `X.509 authority`. */
   readonly label: string;
   readonly keyType: KeyType;
-  /**
-   * Whether any tainted item in the bundle can be revoked, or only this server's old one (as in
-   * SPIRE 1.15).
-   */
-  readonly revokesAny: boolean;
   /** Whether the authority has a not-before time, before which peers reject what it signs. */
   readonly isDated: boolean;
   /** Returns SPIRE's key manager ID for a slot. */
@@ -45,7 +40,7 @@ export interface KindRules<T extends Authority> {
 export type Trust = 'trusted' | 'tainted' | 'unknown';
 
 /** An authority's item in the bundle: X.509 root or JWT key. */
-interface BundleItem {
+export interface BundleItem {
   readonly authorityId: string;
   readonly notAfterMs: number;
   readonly tainted: boolean;

@@ -87,6 +87,7 @@ export class CaManager {
   #queue: Promise<unknown> = Promise.resolve();
   #failure: unknown;
   #isRestored = false;
+  #startedWithoutCa = false;
 
   constructor(options: CaManagerOptions) {
     const { trustDomain, caTtlMs, caKeyType } = options;
@@ -116,6 +117,11 @@ export class CaManager {
     return this.#upstream !== undefined;
   }
 
+  /** Whether `start` found no CA that it could use, and so created one. */
+  get startedWithoutCa(): boolean {
+    return this.#startedWithoutCa;
+  }
+
   /**
    * Restores the stored authorities and creates missing ones. Nothing can be signed until it
    * resolves. Without a stored CA, it retries the upstream authority until the signal aborts.
@@ -123,6 +129,7 @@ export class CaManager {
   async start(signal: AbortSignal = new AbortController().signal): Promise<void> {
     this.#upstream?.endWith(signal);
     await this.#enqueue(() => this.#restore());
+    this.#startedWithoutCa = this.x509.current === undefined;
     while (!(await this.#tryToStart())) {
       await this.#options.clock.sleep(this.#backoff.next(), signal);
     }
@@ -198,7 +205,7 @@ export class CaManager {
     });
   }
 
-  /** Taints the old authority. Agents then replace everything that it signed. */
+  /** Taints an authority that this server does not use. Agents then replace what it signed. */
   taint(kind: AuthorityKind, authorityId: string): Promise<void> {
     return this.#enqueue(async () => {
       await this[kind].taint(authorityId);
@@ -206,7 +213,7 @@ export class CaManager {
     });
   }
 
-  /** Takes the old, tainted authority out of the bundle. */
+  /** Takes a tainted authority out of the bundle. */
   revoke(kind: AuthorityKind, authorityId: string): Promise<void> {
     return this.#enqueue(async () => {
       await this[kind].revoke(authorityId);

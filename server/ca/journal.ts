@@ -51,7 +51,7 @@ export class Journal {
       const row = await this.#rows.findByActiveAuthority(authorityId);
       if (row === undefined) continue;
       this.#id = row.id;
-      this.#entries = decode(row.data);
+      this.#entries = parseJournal(row.data);
       return;
     }
   }
@@ -59,7 +59,10 @@ export class Journal {
   /** Whether another server with the same keys may have written the journal since this one did. */
   async isOutdated(): Promise<boolean> {
     const row = await this.#rows.findByActiveAuthority(activeIdOf(this.#entries.x509));
-    return row === undefined || !isDeepStrictEqual(decode(row.data), decode(encode(this.#entries)));
+    return (
+      row === undefined ||
+      !isDeepStrictEqual(parseJournal(row.data), parseJournal(encode(this.#entries)))
+    );
   }
 
   entries(kind: AuthorityKind): readonly JournalEntry[] {
@@ -122,7 +125,8 @@ function encode(entries: JournalEntries): Uint8Array {
   return Buffer.from(JSON.stringify(document));
 }
 
-function decode(data: Uint8Array): Record<AuthorityKind, JournalEntry[]> {
+/** Throws STORAGE_CORRUPT. */
+export function parseJournal(data: Uint8Array): Record<AuthorityKind, JournalEntry[]> {
   try {
     const document = JSON.parse(Buffer.from(data).toString('utf8')) as StoredJournal;
     if (document.version !== 1) throw new TypeError(`unknown version ${String(document.version)}`);

@@ -21,7 +21,6 @@ export function jwtKind(
     kind: 'jwt',
     label: 'JWT authority',
     keyType,
-    revokesAny: true,
     isDated: false,
     keyId: (slot) => `JWT-Signer-${slot}`,
     async create({ publicKeyDer }, nowMs) {

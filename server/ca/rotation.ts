@@ -3,7 +3,7 @@ import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import type { Authority, AuthorityStatus, Slot } from './authority.ts';
-import type { Created, KindRules } from './authority-kind.ts';
+import type { BundleItem, Created, KindRules } from './authority-kind.ts';
 import type { BundleRows } from './bundle-store.ts';
 import type { JournalEntry } from './journal.ts';
 import { activateAtMs, prepareAtMs, publishDelayMs } from './schedule.ts';
@@ -77,6 +77,11 @@ export class Rotation<T extends Authority> {
   earlySigner(): T | undefined {
     const current = this.#current;
     return this.#findSigner() ?? (this.#isFutureDated(current) ? undefined : current);
+  }
+
+  /** Returns the bundle's authorities of this kind, whichever server they belong to. */
+  itemsOf(bundle: Bundle): readonly BundleItem[] {
+    return this.#rules.items(bundle);
   }
 
   /** Restores the journal's authorities that are still in the key manager and the bundle. */
@@ -198,32 +203,30 @@ export class Rotation<T extends Authority> {
   }
 
   /**
-   * Taints the old authority, so that everything it signed is replaced. The active one signs from
-   * now on, even within its publish delay: agents replace tainted SVIDs at once, and spire-agent
-   * has already discarded them by then. An operator who taints is expected to have waited for the
-   * bundle to propagate.
+   * Taints an authority of the bundle that is neither active nor prepared here, so that everything
+   * it signed is replaced. The active one signs from now on, even within its publish delay: agents
+   * replace tainted SVIDs at once, and spire-agent has already discarded them by then. An operator
+   * who taints is expected to have waited for the bundle to propagate.
    */
   async taint(authorityId: string): Promise<void> {
-    const old = this.#requireOld(authorityId);
-    await this.signNow();
+    this.#requireIdle(authorityId);
     const { bundles, trustDomain, clock } = this.#host;
+    this.#requireItem(await bundles.find(trustDomain), authorityId);
+    await this.signNow();
     const change = (bundle: Bundle) => {
-      if (this.#itemOf(bundle, authorityId)?.tainted === true) return undefined;
+      if (this.#requireItem(bundle, authorityId).tainted) return undefined;
       return this.#rules.taint(bundle, authorityId);
     };
     await bundles.change(trustDomain, change, clock.now());
-    if (this.#next === old) this.#next = neverSigning(old);
+    if (this.#next?.authorityId === authorityId) this.#next = neverSigning(this.#next);
   }
 
-  /** Takes the old, tainted authority out of the bundle: nothing it signed is trusted any more. */
+  /** Takes a tainted authority out of the bundle: nothing it signed is trusted any more. */
   async revoke(authorityId: string): Promise<void> {
-    if (this.#rules.revokesAny) this.#requireIdle(authorityId);
-    else this.#requireOld(authorityId);
+    this.#requireIdle(authorityId);
     const { bundles, trustDomain, clock } = this.#host;
     const change = (bundle: Bundle) => {
-      const item = this.#itemOf(bundle, authorityId);
-      if (item === undefined) throw this.#notFound(authorityId);
-      if (!item.tainted) {
+      if (!this.#requireItem(bundle, authorityId).tainted) {
         throw this.#stateError(`${JSON.stringify(authorityId)} is not tainted`);
       }
       return this.#rules.remove(bundle, authorityId);
@@ -348,13 +351,6 @@ export class Rotation<T extends Authority> {
     return isDone ? neverSigning(authority) : authority;
   }
 
-  #requireOld(authorityId: string): T {
-    this.#requireIdle(authorityId);
-    const next = this.#next;
-    if (next?.authorityId !== authorityId) throw this.#notFound(authorityId);
-    return next;
-  }
-
   /** Throws unless the authority is neither active nor prepared. */
   #requireIdle(authorityId: string): void {
     if (authorityId === '') throw invalid('authority id is missing');
@@ -367,8 +363,10 @@ export class Rotation<T extends Authority> {
     }
   }
 
-  #notFound(authorityId: string): SpiffeError {
-    return invalid(`no ${this.#rules.label} ${JSON.stringify(authorityId)} was found`);
+  #requireItem(bundle: Bundle | undefined, authorityId: string): BundleItem {
+    const item = bundle && this.#itemOf(bundle, authorityId);
+    if (item !== undefined) return item;
+    throw invalid(`no ${this.#rules.label} ${JSON.stringify(authorityId)} was found`);
   }
 
   /** Whether the authority is itself in the bundle. */

@@ -48,7 +48,6 @@ export function x509Kind(keyType: KeyType, source: CaSource): KindRules<X509CaAu
     kind: 'x509',
     label: 'X.509 authority',
     keyType,
-    revokesAny: false,
     isDated: true,
     keyId: (slot) => `x509-CA-${slot}`,
     async create(key, nowMs) {

@@ -1,5 +1,4 @@
 import type { TlsCredentials } from '../../common/rpc/server/tls-listener.ts';
-import { localAuthorityApi } from '../api/local-authority/local-authority-api.ts';
 import { isInMemory } from '../backup/places.ts';
 import { watchAuthorityExpiry } from '../ca/authority-expiry.ts';
 import { CaManager } from '../ca/ca-manager.ts';
@@ -42,10 +41,6 @@ export async function startAuthority(
     const { chainDer, keyPair } = svid.current();
     return { chainDer, keyPair, bundle: cache.bundles.get(config.trustDomain) };
   };
-  const onTainted = async () => {
-    await cache.follower.catchUp();
-    await svid.tryRotate();
-  };
   const pruneJournals = async () => {
     // Another server on this database may have a shorter ca_ttl: its pruning must spare our journal.
     await ca.touchJournal();
@@ -56,7 +51,6 @@ export async function startAuthority(
     signer,
     svid,
     credentials: serverCredentials(() => svid.current()),
-    methods: localAuthorityApi({ authorities: ca, onTainted, jwtEnabled: config.jwtSvidsEnabled }),
     pruning: [{ name: 'CA journals', everyMs: 8 * hourMs, run: pruneJournals }],
   };
 }

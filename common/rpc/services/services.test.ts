@@ -48,6 +48,7 @@ import { serverDebugService } from './server-debug.ts';
 import { serverEnrollmentService } from './server-enrollment.ts';
 import { serverLoggerService } from './server-logger.ts';
 import { registrarService } from './server-registrar.ts';
+import { trustService } from './server-trust.ts';
 import { serverWatchService } from './server-watch.ts';
 import { svidService } from './svid.ts';
 import { trustDomainService } from './trust-domain.ts';
@@ -98,6 +99,7 @@ const services: readonly [file: string, name: string, service: Service][] = [
   ['sigil/server/v1/watch.proto', 'sigil.server.v1.Watch', serverWatchService],
   ['sigil/fleet/v1/fleet.proto', 'sigil.fleet.v1.NodeToken', nodeTokenService],
   ['sigil/fleet/v1/fleet.proto', 'sigil.fleet.v1.Fleet', fleetService],
+  ['sigil/server/v1/trust.proto', 'sigil.server.v1.Trust', trustService],
   ['sigil/fleet/v1/fleet.proto', 'sigil.fleet.v1.Tokens', tokensService],
   ['sigil/fleet/v1/fleet.proto', 'sigil.fleet.v1.Reviewers', reviewersService],
   [

@@ -3,6 +3,7 @@ import type { Init, ServedMethod } from '../../../common/rpc/contract.ts';
 import { serveUnary } from '../../../common/rpc/serve.ts';
 import { localAuthorityService } from '../../../common/rpc/services/local-authority.ts';
 import type { spire } from '../../../proto/gen/spire-api.js';
+import type { AuthorityCensus } from '../../ca/authority-census.ts';
 import type { AuthorityKind } from '../../ca/journal.ts';
 import { notServed } from '../not-served.ts';
 
@@ -35,6 +36,7 @@ interface LocalAuthorities {
 
 interface LocalAuthorityApiOptions {
   readonly authorities: LocalAuthorities;
+  readonly census: Pick<AuthorityCensus, 'isSelfSignedRoot' | 'requireUnusedElsewhere'>;
   /** Awaited before an X.509 taint call returns, so that the caller can revoke right afterwards. */
   readonly onTainted: () => Promise<void>;
   /** False when JWT-SVIDs are disabled. */
@@ -48,17 +50,15 @@ type Operation = 'activate' | 'taint' | 'revoke';
 export function localAuthorityApi(options: LocalAuthorityApiOptions): readonly ServedMethod[] {
   return [
     ...x509Methods(options),
-    ...(options.jwtEnabled ? jwtMethods(options.authorities) : jwtOff),
+    ...(options.jwtEnabled ? jwtMethods(options) : jwtOff),
     ...upstreamMethods(options),
     ...witMethods,
   ];
 }
 
-function x509Methods({
-  authorities,
-  onTainted,
-}: LocalAuthorityApiOptions): readonly ServedMethod[] {
-  const act = (operation: Operation, id: string) => actOn(authorities, 'x509', operation, id);
+function x509Methods(options: LocalAuthorityApiOptions): readonly ServedMethod[] {
+  const { authorities, onTainted } = options;
+  const act = (operation: Operation, id: string) => actOn(options, 'x509', operation, id);
   return [
     serveUnary(service.GetX509AuthorityState, () => stateOf(authorities.x509)),
     serveUnary(service.PrepareX509Authority, async () => ({
@@ -68,20 +68,21 @@ function x509Methods({
       activated_authority: await act('activate', id),
     })),
     serveUnary(service.TaintX509Authority, async ({ authority_id: id }) => {
-      requireSelfSigned(authorities, id, 'tainted');
+      await requireSelfSigned(options, id, 'tainted');
       const tainted = await act('taint', id);
       await onTainted();
       return { tainted_authority: tainted };
     }),
     serveUnary(service.RevokeX509Authority, async ({ authority_id: id }) => {
-      requireSelfSigned(authorities, id, 'revoked');
+      await requireSelfSigned(options, id, 'revoked');
       return { revoked_authority: await act('revoke', id) };
     }),
   ];
 }
 
-function jwtMethods(authorities: LocalAuthorities): readonly ServedMethod[] {
-  const act = (operation: Operation, id: string) => actOn(authorities, 'jwt', operation, id);
+function jwtMethods(options: LocalAuthorityApiOptions): readonly ServedMethod[] {
+  const { authorities } = options;
+  const act = (operation: Operation, id: string) => actOn(options, 'jwt', operation, id);
   return [
     serveUnary(service.GetJWTAuthorityState, () => stateOf(authorities.jwt)),
     serveUnary(service.PrepareJWTAuthority, async () => ({
@@ -100,7 +101,7 @@ function jwtMethods(authorities: LocalAuthorities): readonly ServedMethod[] {
 }
 
 async function actOn(
-  authorities: LocalAuthorities,
+  { authorities, census }: LocalAuthorityApiOptions,
   kind: AuthorityKind,
   operation: Operation,
   id: string,
@@ -108,6 +109,7 @@ async function actOn(
   if (id === '') throw new SpiffeError('INVALID_ARGUMENT', 'no authority ID provided');
   const { current, next } = authorities[kind];
   const known = [current, next].find((authority) => authority?.authorityId === id);
+  if (known === undefined && operation !== 'activate') await census.requireUnusedElsewhere(id);
   await authorities[operation](kind, id);
   return known === undefined ? { authority_id: id } : message(known);
 }
@@ -136,12 +138,12 @@ function message({ authorityId, notAfterMs, upstreamAuthorityId }: AuthorityView
  * As in SPIRE 1.15: with an upstream, trust comes from the upstream's root, so only that can be
  * tainted. A self-signed CA from before the upstream was added is its own root.
  */
-function requireSelfSigned(
-  { hasUpstream, x509: { next } }: LocalAuthorities,
+async function requireSelfSigned(
+  { authorities, census }: LocalAuthorityApiOptions,
   id: string,
   done: string,
-): void {
-  if (!hasUpstream || (next?.authorityId === id && next.upstreamAuthorityId === '')) return;
+): Promise<void> {
+  if (!authorities.hasUpstream || (await census.isSelfSignedRoot(id))) return;
   const text = `local authority can't be ${done} if there is an upstream authority`;
   throw new SpiffeError('FAILED_PRECONDITION', text);
 }
