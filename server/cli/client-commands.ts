@@ -47,6 +47,7 @@ import {
 import { healthcheck } from './operation/healthcheck.ts';
 import { jwtMint } from './authority/jwt-mint.ts';
 import { localAuthorityCommands } from './authority/local-authority.ts';
+import { localAuthorityReplace } from './authority/replace.ts';
 import { meshCommands } from './mesh/mesh-commands.ts';
 import { registrationAdopt, registrationPlan } from './registration/registration-commands.ts';
 import { showCommands } from './show.ts';
@@ -101,6 +102,7 @@ export const clientCommands: readonly Command[] = [
   healthcheck,
   jwtMint,
   ...localAuthorityCommands,
+  localAuthorityReplace,
   ...loggerCommands(serverLoggerService, { flags: socketFlags, connect: withServer }),
   ...meshCommands,
   registrationAdopt,

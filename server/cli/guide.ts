@@ -127,6 +127,7 @@ export const guide: Guide = {
         }).map(([verb, example]) => [`localauthority ${kind} ${verb}`, example]),
       ),
     ),
+    'localauthority replace': '-timeout 30m',
     'upstreamauthority taint': '-subjectKeyID "$KEY_ID"',
     'upstreamauthority revoke': '-subjectKeyID "$KEY_ID"',
     backup: '-config server.conf -to backup',
