@@ -32,11 +32,13 @@ interface AccessPolicy extends ResolvedPolicy {
 interface Identities {
   readonly trustDomain: string;
   readonly blocked: ReadonlySet<string>;
+  /** True if an agent's own identity may call only where an enforcing policy names it. */
+  readonly refusesAgents?: boolean;
 }
 
 /**
- * `open`: no policy selects the pod. `refused`: the port is strict, and the call is plaintext. `foreign`: the caller is of
- * another trust domain, and no policy enforces. `unknown` names the rule that may allow the call.
+ * `open`: no policy selects the pod. `refused`: the port is strict, and the call is plaintext. `foreign`: no policy
+ * enforces, and the caller is of another trust domain or a refused agent. `unknown` names the rule that may allow the call.
  */
 type Decision<P> =
   | { readonly outcome: 'open' | 'refused' | 'blocked' | 'foreign' | 'denied' }
@@ -75,10 +77,8 @@ export class PodAccess<P extends AccessPolicy = AccessPolicy> {
     if (caller === plaintextCaller) {
       if (!hasPort(this.#permissivePorts, port)) return { outcome: 'refused' };
     } else if (this.#identities !== undefined) {
-      const { blocked, trustDomain } = this.#identities;
-      if (blocked.has(caller)) return { outcome: 'blocked' };
-      if (!this.isEnforced && !caller.startsWith(`spiffe://${trustDomain}/`))
-        return { outcome: 'foreign' };
+      if (this.#identities.blocked.has(caller)) return { outcome: 'blocked' };
+      if (!this.isEnforced && mustBeNamed(caller, this.#identities)) return { outcome: 'foreign' };
     }
     const access = { ...call, isHttpPort: this.#pod.sidecar?.httpPorts?.includes(port) };
     for (const outcome of ['allowed', 'unknown'] as const)
@@ -146,6 +146,17 @@ export class PodAccess<P extends AccessPolicy = AccessPolicy> {
     const { mode, plainPorts = [], permissivePorts = [] } = this.#pod.sidecar ?? {};
     return mode === 'strict' ? [...plainPorts, ...permissivePorts] : allPorts;
   }
+}
+
+/** Returns what the SPIFFE IDs of a trust domain's agents start with. No workload can have such an ID. */
+export function agentPrefixOf(trustDomain: string): string {
+  return `spiffe://${trustDomain}/spire/agent/`;
+}
+
+/** Returns true for an identity that a pod without an enforcing policy does not accept. */
+function mustBeNamed(caller: string, { trustDomain, refusesAgents = false }: Identities): boolean {
+  if (!caller.startsWith(`spiffe://${trustDomain}/`)) return true;
+  return refusesAgents && caller.startsWith(agentPrefixOf(trustDomain));
 }
 
 /** Returns why policies have no effect on a pod; undefined if its sidecar enforces them. */
