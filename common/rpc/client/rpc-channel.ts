@@ -4,6 +4,7 @@
 import {
   ChannelCredentials,
   Client,
+  connectivityState,
   Metadata,
   status as grpcStatus,
   type CallOptions as GrpcCallOptions,
@@ -70,15 +71,27 @@ export function dialTls(options: TlsDialOptions): RpcChannel {
   return new GrpcChannel(() => {
     const handshakeMs = defaultLimits.tlsHandshakeMs;
     // Until the HTTP/2 handshake is over, a new call still fails with the last attempt's error.
-    const onVerified = (): void =>
-      client.waitForReady(systemClock.now() + handshakeMs, (error) => {
-        if (error === undefined) onConnected();
-      });
+    const onVerified = (): void => whenReady(client, systemClock.now() + handshakeMs, onConnected);
     const common = { host, port, credentials, verifyServer, onVerified, clock, handshakeMs };
     const tls = new TlsChannelCredentials({ ...common, requirePqKem: options.requirePqKem });
     const client = new Client(target, tls, clientOptions(options));
     return { client, connectErrors: tls };
   });
+}
+
+/**
+ * Calls `onReady` if the client becomes ready by the deadline. grpc-js's own `waitForReady` would
+ * revive a client that is closed meanwhile, which then dials for ever.
+ */
+function whenReady(client: Client, deadlineMs: number, onReady: () => void): void {
+  const channel = client.getChannel();
+  const check = (error?: Error) => {
+    const state = channel.getConnectivityState(false);
+    if (error !== undefined || state === connectivityState.SHUTDOWN) return;
+    if (state === connectivityState.READY) onReady();
+    else channel.watchConnectivityState(state, deadlineMs, check);
+  };
+  setImmediate(check);
 }
 
 interface Dialled {

@@ -94,3 +94,18 @@ test('dialTls calls onConnected after an outage only once a call succeeds', asyn
   context.after(() => void proxy.close());
   await assert.doesNotReject(promise);
 });
+
+test('dialTls never dials again after it was closed during a handshake', async (context) => {
+  const { dial } = await serveTls(context, transport);
+  let handshakes = 0;
+  const channel = dial({
+    verifyServer() {
+      handshakes += 1;
+      channel.close();
+    },
+  });
+  await assert.rejects(channel.unary(ask, ping));
+  // Each of these takes as long as a further handshake would.
+  for (let round = 0; round < 5; round++) await dial({}).unary(ask, ping);
+  assert.equal(handshakes, 1);
+});
