@@ -51,7 +51,7 @@ test("createHoldings names the CA of the agent's own X509-SVID", async () => {
   assert.deepEqual(signers, roots);
 });
 
-test('HoldingsReporter continues after failures, and tries once per connection when the server accepts no reports', async () => {
+test('HoldingsReporter continues after failures, and tries once per connection and bundle when the server accepts no reports', async () => {
   const clock = new FakeClock();
   const answers = [
     10_000,
@@ -74,4 +74,6 @@ test('HoldingsReporter continues after failures, and tries once per connection w
   assert.deepEqual([await afterSync(), await afterSync(), await afterSync()], [3, 4, 4]);
   reporter.reconnected();
   assert.equal(await afterSync(), 5);
+  reporter.bundleChanged();
+  assert.deepEqual([await afterSync(), await afterSync()], [6, 6]);
 });

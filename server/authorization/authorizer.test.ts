@@ -153,7 +153,7 @@ function expectedCallers(path: string): readonly Caller[] {
 
 test('allowedCallers lists exactly the methods that are served', () => {
   assert.deepEqual([...allowedCallers.keys()].sort(), [...methods].sort());
-  assert.equal(methods.length, 104);
+  assert.equal(methods.length, 106);
 });
 
 for (const path of methods) {

@@ -6,6 +6,7 @@ import type { Clock } from '../../../common/clock/clock.ts';
 import type { RpcClient } from '../../../common/cli/rpc-client.ts';
 import { formatDuration } from '../../../common/config/duration.ts';
 import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
+import type { Method } from '../../../common/rpc/contract.ts';
 import { localAuthorityService as service } from '../../../common/rpc/services/local-authority.ts';
 import { trustService, type RotationStatus } from '../../../common/rpc/services/server-trust.ts';
 
@@ -24,7 +25,21 @@ interface ReplacementOptions {
 
 type Bundled = RotationStatus['authorities'][number];
 
-const x509 = {
+type State = { readonly authority_id: string } | null;
+type Step = Method<{ authority_id: string }, object>;
+
+/** One kind of authority: its names and its methods. */
+interface Kind {
+  readonly word: string;
+  readonly name: string;
+  readonly show: Method<object, { active: State }>;
+  readonly prepare: Method<object, { prepared_authority: State }>;
+  readonly activate: Step;
+  readonly taint: Step;
+  readonly revoke: Step;
+}
+
+const x509: Kind = {
   word: 'x509',
   name: 'X.509 authority',
   show: service.GetX509AuthorityState,
@@ -32,9 +47,9 @@ const x509 = {
   activate: service.ActivateX509Authority,
   taint: service.TaintX509Authority,
   revoke: service.RevokeX509Authority,
-} as const;
+};
 
-const jwt = {
+const jwt: Kind = {
   word: 'jwt',
   name: 'JWT authority',
   show: service.GetJWTAuthorityState,
@@ -42,9 +57,7 @@ const jwt = {
   activate: service.ActivateJWTAuthority,
   taint: service.TaintJWTAuthority,
   revoke: service.RevokeJWTAuthority,
-} as const;
-
-type Kind = typeof x509 | typeof jwt;
+};
 
 export class Replacement {
   readonly #options: ReplacementOptions;

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { withRpcClient } from '../../../common/cli/rpc-client.ts';
+import { systemClock } from '../../../common/clock/clock.ts';
 import { trustDomainService } from '../../../common/rpc/services/trust-domain.ts';
 import { certificatesToPem } from '../../../common/x509/pem.ts';
 import { loadServerConfig } from '../../../testkit/load-config.ts';
@@ -69,14 +70,14 @@ test('checkTrust names the agents whose clocks are off, until they report the ri
     await joinAgent(server),
     await joinAgent(server),
   ];
-  await slow.report('', { sent_at_ms: Date.now() - 150_000 });
-  await fast.report('', { sent_at_ms: Date.now() + 90_000 });
+  await slow.report('', { sent_at_ms: systemClock.now() - 150_000 });
+  await fast.report('', { sent_at_ms: systemClock.now() + 90_000 });
   await old.report('');
   await assertWarning(
     server,
     new RegExp(`${slow.id} is 2m\\d+s behind, ${fast.id} is 1m\\d+s ahead\\.`),
   );
-  for (const agent of [slow, fast]) await agent.report('', { sent_at_ms: Date.now() });
+  for (const agent of [slow, fast]) await agent.report('', { sent_at_ms: systemClock.now() });
   assert.deepEqual(await warningsOf(server), []);
 });
 

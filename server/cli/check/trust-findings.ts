@@ -9,10 +9,7 @@ const { ok, warning } = findingsAbout('Lifetimes and clocks');
 
 /** Asks the running server for what would break trust later. All findings are warnings at most. */
 export async function checkTrust(config: ServerConfig, client: RpcClient): Promise<Finding[]> {
-  return trustFindings(config, await client.call(trustService.GetTrustHealth, {}));
-}
-
-export function trustFindings(config: ServerConfig, health: TrustHealth): Finding[] {
+  const health = await client.call(trustService.GetTrustHealth, {});
   return [
     ...federationLifetimeFindings(config, health),
     ...machineLifetimeFindings(config, health),
