@@ -22,6 +22,7 @@ generate() {
   module "$out" server-registrar proto sigil/server/v1/registrar.proto
   module "$out" server-mesh proto sigil/server/v1/mesh.proto
   module "$out" server-console proto sigil/server/v1/console.proto
+  module "$out" server-trust proto sigil/server/v1/trust.proto
   node scripts/proto/envoy.ts "$(SIGIL_ENVOY='' bash scripts/setup-envoy.sh)" "$out"
   module "$out" envoy-mesh "$out" envoy-mesh.proto
   module "$out" spire-plugins proto $(cd proto && find spire/plugin spire/hostservice spire/service -name '*.proto' | LC_ALL=C sort)

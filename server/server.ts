@@ -78,12 +78,17 @@ async function start(context: ServerContext): Promise<RunningServer> {
     trust,
     registrar,
     mesh,
-    startConsole(context, cache, {
-      ca: authority.ca,
-      findFetch: federation.findFetch,
-      registrars: registrar.registrars,
-      meshes: mesh.meshes,
-    }),
+    startConsole(
+      context,
+      cache,
+      {
+        ca: authority.ca,
+        findFetch: federation.findFetch,
+        registrars: registrar.registrars,
+        meshes: mesh.meshes,
+      },
+      trust.progress,
+    ),
     startFleet(context, cache, authority, attestation, tokens),
     startDiagnostics(context, cache, authority),
   ];

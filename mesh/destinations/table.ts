@@ -78,6 +78,12 @@ export const staleKey = 'stale';
 /** The key of the row `blocked_ids`. */
 export const blockedKey = 'blocked';
 
+/**
+ * The key of a second row with `blocked_ids`. These end in a slash, and are prefixes of the callers that only an enforcing
+ * policy can allow. An agent of 0.5 ignores the row, but knows the field, and so computes the same version.
+ */
+export const namedOnlyKey = 'named-only';
+
 /** The hint of a MeshWorkload's entry is this prefix followed by `NAMESPACE/NAME`. The agent recognises the workload's sidecar by it. */
 export const workloadHintPrefix = 'sigil-mesh:';
 

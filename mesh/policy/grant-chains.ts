@@ -18,7 +18,7 @@ const maxHeldChains = 100_000;
 export interface Chains {
   readonly active: readonly string[];
   readonly retired: readonly string[];
-  /** The SPIFFE IDs that get no chain, although a shared grant matches them. */
+  /** The SPIFFE IDs that get no chain, although a shared grant matches them. One that ends in a slash is a prefix. */
   readonly blocked?: readonly string[];
   /**
    * True if each chain holds its filters, so that it needs no agent. An agent of 0.3 served that form, and a sidecar keeps

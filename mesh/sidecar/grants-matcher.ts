@@ -24,7 +24,7 @@ export function grantsMatcher(chains: readonly string[], blocked: readonly strin
       .filter((one) => !one.isConditional)
       .map(({ chain }) => [prefixOf(chain), chain] as const),
     // No chain has this name.
-    ...blocked.map((id) => [`${id} `, 'blocked'] as const),
+    ...blocked.map((id) => [id.endsWith('/') ? id : `${id} `, 'blocked'] as const),
   ]);
   const conditions = Map.groupBy(
     all.filter((one) => one.isConditional),

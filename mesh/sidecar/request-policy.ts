@@ -56,7 +56,9 @@ function rbacWithoutPolicy(ownDomain: string | undefined, blocked: readonly stri
     prefix: ownDomain === undefined ? 'spiffe://' : `spiffe://${ownDomain}/`,
   });
   const isBlocked: Principal = {
-    or_ids: { ids: blocked.map((exact) => callerMatches({ exact })) },
+    or_ids: {
+      ids: blocked.map((id) => callerMatches(id.endsWith('/') ? { prefix: id } : { exact: id })),
+    },
   };
   const principals: Principal[] = [
     callerMatches({ exact: plaintextCaller }),

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { envoy } from '../../proto/gen/envoy-mesh.js';
 import { FakeClock } from '../../testkit/fake-clock.ts';
 import { idOf } from '../../testkit/mesh/mesh.ts';
-import { blockedKey, policyKey, Table } from '../destinations/table.ts';
+import { blockedKey, namedOnlyKey, policyKey, Table } from '../destinations/table.ts';
 import { digestOfBlocks, digestOfPolicies } from '../policy/digest.ts';
 import { parseChainsVersion } from '../policy/grant-chains.ts';
 import type { DeltaSource } from './delta-stream.ts';
@@ -58,6 +58,7 @@ function aSidecar() {
   const chains = () => parseChainsVersion(streams.grants.held.get('grants'));
   return {
     session,
+    table,
     block,
     chains,
     clock: deps.clock,
@@ -185,4 +186,18 @@ test("a block removes the caller's own chain, whatever its policy allows", () =>
   block('web');
   acceptAll();
   assert.deepEqual([chains()?.active, chains()?.retired], [[], []]);
+});
+
+test('a prefix of callers is refused only without a policy, closes no chain, and counts as no block', () => {
+  const { session, table, allowOnly, chains, acceptAll } = aSidecar();
+  const prefix = 'spiffe://example.org/spire/agent/';
+  acceptAll();
+  const before = [chains()?.active, session.acceptedPolicies];
+  table.change([{ key: namedOnlyKey, blocked_ids: [prefix] }]);
+  acceptAll();
+  assert.deepEqual(chains()?.blocked, [prefix]);
+  assert.deepEqual([chains()?.active, session.acceptedPolicies], before);
+  allowOnly('web');
+  acceptAll();
+  assert.deepEqual(chains()?.blocked, []);
 });

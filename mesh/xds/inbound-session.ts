@@ -14,6 +14,7 @@ import type { Labels } from '../../common/kube/kube-object.ts';
 import {
   blockedKey,
   markedKey,
+  namedOnlyKey,
   policyKey,
   type Table,
   type TableAge,
@@ -159,7 +160,7 @@ export class InboundSession {
       const chains = {
         active,
         retired,
-        blocked: [...blocks.ids],
+        blocked: [...blocks.ids, ...(policies.length === 0 ? this.#namedOnly : [])],
         isInline: heldChains?.isInline ?? false,
       };
       [this.#active, this.#retired] = [new Set(active), new Set(retired)];
@@ -191,7 +192,8 @@ export class InboundSession {
       const policies = this.#select(target);
       if (policies === undefined) return undefined;
       const { enforced, audited } = policies;
-      const filter = requestPolicy(enforced, audited, target.ownDomain, this.#tableBlocks);
+      const refused = [...this.#tableBlocks, ...this.#namedOnly];
+      const filter = requestPolicy(enforced, audited, target.ownDomain, refused);
       const version = `${enforced.length === 0 ? unenforcedPrefix : ''}${versionOf(filter)}`;
       // Only a hash of the held rules is known, so any change to enforced ones could widen them.
       const heldVersion = held.get(name) ?? unenforcedPrefix;
@@ -256,7 +258,7 @@ export class InboundSession {
 
   /** Returns the SPIFFE IDs to refuse. A table that is not current can add to those that the sidecar refuses, but lift none. */
   #planBlocks(held: Chains | undefined) {
-    const before = new Set(held?.blocked);
+    const before = new Set(held?.blocked?.filter((id) => !id.endsWith('/')));
     const ids = new Set([...this.#tableBlocks, ...(this.#isTableCurrent ? [] : before)].sort());
     this.#blocked = ids;
     // A new session has not had a log line of each open connection yet, and a sidecar of 0.3 has a chain outside its grants.
@@ -267,6 +269,10 @@ export class InboundSession {
 
   get #tableBlocks(): readonly string[] {
     return this.#deps.table.get(blockedKey)?.blocked_ids ?? [];
+  }
+
+  get #namedOnly(): readonly string[] {
+    return this.#deps.table.get(namedOnlyKey)?.blocked_ids ?? [];
   }
 
   get #areGrantsInUse(): boolean {

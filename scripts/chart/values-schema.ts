@@ -171,6 +171,7 @@ export const valuesSchema = z.strictObject({
     enabled: flag,
     remoteAccess: flag,
     maintenance: flag,
+    lifetimes: z.enum(['short', 'long']),
     persistence: block({
       enabled: flag,
       secret: flag,

@@ -11,6 +11,7 @@ import { rawCodec, unary } from '../../common/rpc/services/method.ts';
 import { consoleService, holdingsService } from '../../common/rpc/services/server-console.ts';
 import { consoleSettings, startTestConsole } from '../../testkit/server/console.ts';
 import { FakeClock } from '../../testkit/fake-clock.ts';
+import { bundledIds } from '../../testkit/server/replacement.ts';
 import { attestWithToken, startTestServer } from '../../testkit/server/running-server.ts';
 import { allowedCallers } from '../authorization/methods.ts';
 import { seesAll } from './web/login/login.ts';
@@ -101,7 +102,7 @@ test('the console filters and paginates tables on the server', async (t) => {
   assert.equal((await get(`${address}/constructor`)).status, 404);
 });
 
-test('the server rejects an oversized agent report, and requests no reports without a console', async (t) => {
+test('the server rejects an oversized agent report, and without a console requests reports only of an agent that lags', async (t) => {
   const { server } = await startTestConsole(t);
   const report = async (to: typeof server, roots: string[]) => {
     const { value } = await to.admin.unary(agentService.CreateJoinToken, { ttl: 600 });
@@ -109,10 +110,10 @@ test('the server rejects an oversized agent report, and requests no reports with
       await to.dial(await attestWithToken(to, value)).unary(holdingsService.Report, { roots })
     ).next_in_ms;
   };
-  assert.deepEqual(
-    [await report(server, []), await report(await startTestServer(t), [])],
-    [10_000, 0],
-  );
+  const plain = await startTestServer(t);
+  assert.equal(await report(server, await bundledIds(server)), 10_000);
+  assert.equal(await report(plain, await bundledIds(plain)), 0);
+  assert.equal(await report(plain, []), 1_000);
   await assert.rejects(
     report(server, Array<string>(33).fill('a')),
     /roots: must have at most 32 members/,

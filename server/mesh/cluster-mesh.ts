@@ -8,6 +8,8 @@ import { repeat } from '../../common/lifecycle/repeat.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import type { Metrics } from '../../common/telemetry/metrics.ts';
+import { agentPrefixOf } from '../../mesh/access/pod-access.ts';
+import { namedOnlyKey } from '../../mesh/destinations/table.ts';
 import { clusterPoliciesPath, meshPoliciesPath } from '../../mesh/policy/resource.ts';
 import type { ObservationStore } from '../datastore/observation-store.ts';
 import type { ClusterRegistrar } from '../registrar/cluster-registrar.ts';
@@ -41,6 +43,7 @@ interface ClusterMeshOptions {
   readonly settings: MeshSettings;
   readonly store: ObservationStore;
   readonly dependencies?: readonly ServerDependency[];
+  readonly refusesAgents?: boolean;
   readonly version: string;
   readonly clock: Clock;
   readonly log: Logger;
@@ -135,7 +138,17 @@ export class ClusterMesh implements MeshView {
     );
     const { policies, builder } = this;
     const policyWatches = this.isKubernetes ? this.#policyWatches : [];
-    this.updater = new TableUpdater({ registrar, policyWatches, policies, builder, clock });
+    this.callers.refusesAgents = options.refusesAgents ?? false;
+    const prefixes = options.refusesAgents ? [agentPrefixOf(this.trustDomain)] : [];
+    const fixedRows = [{ key: namedOnlyKey, blocked_ids: prefixes }];
+    this.updater = new TableUpdater({
+      registrar,
+      policyWatches,
+      policies,
+      builder,
+      fixedRows,
+      clock,
+    });
     for (const key of settings.services.keys())
       this.objects.set('Service', key, findPlaceholder(settings, key));
     registrar.view.subscribe({

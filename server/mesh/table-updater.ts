@@ -20,6 +20,8 @@ interface TableUpdaterOptions {
   readonly policyWatches: readonly PolicyWatch[];
   readonly policies: PolicySet;
   readonly builder: TableBuilder;
+  /** The rows that come from the server's configuration. */
+  readonly fixedRows?: readonly Row[];
   readonly clock: Clock;
 }
 
@@ -69,7 +71,7 @@ export class TableUpdater {
     else {
       builder.refresh(clock.monotonic(), [
         ...policies.refresh(),
-        ...(table.version === '' ? [this.#blocked] : []),
+        ...(table.version === '' ? [this.#blocked, ...(this.#options.fixedRows ?? [])] : []),
         ...(policyWatches.some((watch) => watch.isCatchingUp) ? [] : [{ key: staleKey }]),
       ]);
       return { state: 'current', error };

@@ -9,23 +9,29 @@ import { History } from '../console/history.ts';
 import { keepRecords } from './console-records.ts';
 import type { Sources } from '../console/survey/survey.ts';
 import type { ServerContext } from '../context.ts';
+import type { AgentProgress } from '../fleet/agent-progress.ts';
 import type { ServerCache } from './cache.ts';
 import type { Feature } from './feature.ts';
 
 /**
  * When `console_socket_path` is set, stores agent reports and a change history, and serves the
- * console on that socket.
+ * console on that socket. `progress` gets the reports in any case.
  */
 export function startConsole(
   context: ServerContext,
   cache: ServerCache,
   parts: Pick<Sources, 'ca' | 'findFetch' | 'registrars' | 'meshes'>,
+  progress: AgentProgress,
 ): Feature {
   const { clock, config, lifecycle, metrics, version } = context;
   const { consoleSocketPath: path, trustDomain } = config;
   if (path === undefined)
     return {
-      methods: [serveUnary(holdingsService.Report, () => Promise.resolve({}))],
+      methods: [
+        serveUnary(holdingsService.Report, (report, call) =>
+          Promise.resolve({ next_in_ms: progress.add(callerIdOf(call), report) }),
+        ),
+      ],
       adminMethods: terminalApi(undefined, clock),
     };
   const log = context.log.child({ subsystem_name: 'console' });
@@ -44,16 +50,11 @@ export function startConsole(
   const records = keepRecords({ ...context, log }, cache, sources);
   return {
     methods: [
-      serveUnary(holdingsService.Report, (report, call) =>
-        Promise.resolve({
-          next_in_ms: reports.add(
-            callerIdOf(call),
-            report,
-            clock.now(),
-            call.peer.kind === 'remote' ? call.peer.address : '',
-          ),
-        }),
-      ),
+      serveUnary(holdingsService.Report, (report, call) => {
+        const address = call.peer.kind === 'remote' ? call.peer.address : '';
+        const usualMs = reports.add(callerIdOf(call), report, clock.now(), address);
+        return Promise.resolve({ next_in_ms: progress.add(callerIdOf(call), report) || usualMs });
+      }),
     ],
     adminMethods: terminalApi(sources, clock),
     async onServing() {

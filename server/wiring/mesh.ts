@@ -39,7 +39,17 @@ export function startMesh(
     const [settings, log] = [settingsOf(registrar), logOf(registrar)];
     return settings === undefined
       ? []
-      : new ClusterMesh({ registrar, settings, store, dependencies, version, clock, log, metrics });
+      : new ClusterMesh({
+          registrar,
+          settings,
+          store,
+          dependencies,
+          refusesAgents: config.refusesAgentCallers,
+          version,
+          clock,
+          log,
+          metrics,
+        });
   });
   for (const mesh of meshes) blocks.follow((ids) => mesh.setBlocked(ids));
   const selectorsOf = (call: Call) => agents.selectorsOf(callerIdOf(call));

@@ -9,7 +9,9 @@ const page = readFileSync(new URL('../../../docs/helm.md', import.meta.url), 'ut
 /** The values of the page's section "Several clusters". */
 export const [agentsCluster = {}, serversCluster = {}] = [
   ...page.matchAll(/^```yaml\n([^]*?)^```$/gm),
-].map(([, text = '']) => parse(text) as object);
+]
+  .slice(0, 2)
+  .map(([, text = '']) => parse(text) as object);
 
 /** Returns the namespaces, service accounts and RBAC objects as YAML. */
 export const rightsOf = (objects: readonly Rendered[]) =>

@@ -12,6 +12,7 @@ import { listAllAgents } from '../shared/list-all.ts';
 import { agentFindings } from './agent-findings.ts';
 import { healthFindings, type HealthDetails } from './health-findings.ts';
 import { checkDivergedCopies } from './state-findings.ts';
+import { checkTrust } from './trust-findings.ts';
 
 const { warning, missing } = findingsAbout('The running server');
 
@@ -36,7 +37,12 @@ export async function checkRunningServer(
     checkAgents(config, client, host),
   ).catch(unseen('its agents', 'start the server, and let it list the pods of its namespace'));
   const copies = config.stateSecret && (await checkDivergedCopies(config.stateSecret, host));
-  return [...health, ...(copies ?? []), ...agents];
+  const trust = await withRpcClient({ socketPath: config.socketPath, peer: 'server' }, (client) =>
+    checkTrust(config, client),
+  ).catch((error: unknown) => [
+    warning('its lifetimes and clocks', `not checked: ${messageOf(error)}`, 'start the server'),
+  ]);
+  return [...health, ...(copies ?? []), ...agents, ...trust];
 }
 
 async function readHealth({ healthChecks }: ServerConfig): Promise<HealthDetails> {

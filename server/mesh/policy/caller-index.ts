@@ -5,6 +5,7 @@ import {
   requirementsOf,
   type LabelRequirement,
 } from '../../../common/kube/label-selector.ts';
+import { agentPrefixOf } from '../../../mesh/access/pod-access.ts';
 import { networkCallerPrefix, plaintextCaller } from '../../../mesh/policy/decision.ts';
 import type { PolicyCaller } from '../../../mesh/policy/resource.ts';
 import type { ClusterRegistrar } from '../../registrar/cluster-registrar.ts';
@@ -39,6 +40,8 @@ export class CallerIndex {
   onChange: (reference: string) => void = () => undefined;
   /** The SPIFFE IDs that no policy can allow. */
   blocked: ReadonlySet<string> = new Set();
+  /** True if an agent's own identity may call only where an enforcing policy names it. */
+  refusesAgents = false;
   readonly #registration: Registration;
   readonly #namespaces = new Map<string, Labels>();
   readonly #pods: ReadonlyMap<string, Pod>;
@@ -116,6 +119,9 @@ export class CallerIndex {
   /** Returns the callers behind a reference. An ID in the local trust domain counts only while an entry has it. */
   resolve(reference: string): string[] {
     const { settings, entries } = this.#registration;
+    // No entry has the ID of an agent.
+    if (this.refusesAgents && reference.startsWith(agentPrefixOf(settings.trustDomain)))
+      return [reference];
     if (reference.startsWith(`spiffe://${settings.trustDomain}/`))
       return entries.hasSpiffeId(reference) ? [reference] : [];
     if (reference === plaintextCaller || reference.startsWith('spiffe://')) return [reference];

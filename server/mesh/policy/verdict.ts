@@ -1,4 +1,9 @@
-import { anyPort, PodAccess, type CalledPod } from '../../../mesh/access/pod-access.ts';
+import {
+  agentPrefixOf,
+  anyPort,
+  PodAccess,
+  type CalledPod,
+} from '../../../mesh/access/pod-access.ts';
 import { plaintextCaller, type Access } from '../../../mesh/policy/decision.ts';
 import { requestOf, cutMark } from '../../../mesh/connections/requests.ts';
 import type { MeshView } from '../mesh-view.ts';
@@ -42,6 +47,7 @@ export function accessTo(
   return new PodAccess(pod, policies, {
     trustDomain: mesh.trustDomain,
     blocked: mesh.callers.blocked,
+    refusesAgents: mesh.callers.refusesAgents,
   });
 }
 
@@ -82,10 +88,11 @@ export function judgeCall(
       return undefined;
     case 'blocked':
       return denied(blockText(call.caller));
-    case 'foreign':
-      return denied(
-        'only an enforcing policy can allow a caller of another trust domain, and none selects the pod',
-      );
+    case 'foreign': {
+      const isAgent = call.caller.startsWith(agentPrefixOf(mesh.trustDomain));
+      const who = isAgent ? "an agent's own identity" : 'a caller of another trust domain';
+      return denied(`only an enforcing policy can allow ${who}, and none selects the pod`);
+    }
     case 'denied': {
       const message = adviceFor(mesh, access.policies, pod.namespace, call);
       return access.isEnforced ? denied(message) : { outcome: 'would_deny', message };
