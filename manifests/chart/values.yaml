@@ -59,10 +59,12 @@ server:
   persistence:
     # Gives each server a volume. Without it and without secret, the CA's keys and the SQLite database are lost with the pod.
     enabled: true
-    # Also keeps the CA's keys and the data in the Secret sigil-state. Without a volume, the server is then a Deployment; see docs/storage.md.
+    # Also keeps the CA's keys and the data in the Secrets sigil-state*. Without a volume, the server is then a Deployment; see docs/storage.md.
     secret: false
     # Consents to a change of storage that loses the state, and lets an empty server replace the published root. Set it for one upgrade.
     acceptLoss: false
+    # Returns to a state Secret that is left from an earlier time, and leaves the volume's data behind. Set it for one upgrade.
+    resumeFromSecret: false
     # The size of a new volume.
     size: 1Gi
   service:

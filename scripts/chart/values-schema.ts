@@ -176,6 +176,7 @@ export const valuesSchema = z.strictObject({
       enabled: flag,
       secret: flag,
       acceptLoss: flag,
+      resumeFromSecret: flag,
       size: matching(/^[\d.]+[MGT]i?$/, 'a size such as 500Mi or 2Gi'),
       storageClass: text,
     }),
