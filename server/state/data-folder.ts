@@ -10,8 +10,9 @@ import { readRevision } from '../datastore/sqlite/changes.ts';
 import { Connection } from '../datastore/sqlite/connection.ts';
 import { buildDatabase, readSnapshot } from '../datastore/sqlite/snapshot.ts';
 import type { Tables } from '../datastore/sqlite/table-rows.ts';
+import { newestOf } from './choose-copy.ts';
 import type { StateConfig } from './state-config.ts';
-import { chooseCopy, findCopy, type StateCopy } from './state-copy.ts';
+import { findCopy, includes, type StateCopy } from './state-copy.ts';
 import { pack, packState, unpack, type StateSource, type StoredState } from './state-format.ts';
 import { keyFilesIn, readKeyFiles, storedKeysOf } from './stored-keys.ts';
 
@@ -44,7 +45,9 @@ export function findFolderCopy(
   if (!existsSync(config.databasePath)) return undefined;
   const folder = folderIdOf(config);
   const writtenFromHere = inSecrets.filter(({ source }) => source.folder === folder);
-  const base = chooseCopy([...readRecord(config), ...writtenFromHere]).chosen;
+  const [base] = newestOf([...writtenFromHere, ...readRecord(config)]).toSorted(
+    (a, b) => b.source.revision - a.source.revision,
+  );
   let connection;
   try {
     connection = new Connection(config.databasePath);
@@ -58,6 +61,10 @@ export function findFolderCopy(
       lineage: base?.values['lineage'],
     });
     if (copy === undefined || base === undefined) return copy && { copy, base };
+    // A server loaded this from 0.5 and ended before its first write. Then 0.5 has continued.
+    const isLeftover = copy.digest === base.digest && !base.values['lineage']?.length;
+    if (isLeftover && inSecrets.length > 0 && !inSecrets.some((other) => includes(other, base)))
+      return undefined;
     // The folder holds all of its base, also where 0.5 wrote that and recorded no lineage.
     const ownChanges = copy.digest === base.digest ? [] : [[copy.digest, 1] as const];
     return { copy: { ...copy, writers: [...base.writers, ...ownChanges] }, base };

@@ -45,7 +45,7 @@ test('a new pod waits until the ready holder has written everything and stopped'
   assert.match(await reason(), /pod old is handing over/);
   await old.writer.refresh(true);
   assert.equal(await reason(), '');
-  await secrets.load('claim');
+  await secrets.load();
   assert.equal(api.dataOf('sigil-state-primary')['successor'], undefined);
 });
 
@@ -70,7 +70,7 @@ test('a restarted server leaves the state to a newer pod from its request until 
   assert.equal(await restarted.reason(), '');
   await successor.reason();
   assert.match(await restarted.reason(), /newer pod new has taken over/);
-  await successor.secrets.load('claim');
+  await successor.secrets.load();
   assert.match(await restarted.reason(), /newer pod new has taken over/);
   setPod('new', 'False', { deletionTimestamp: 'now' });
   assert.equal(await restarted.reason(), '');
@@ -80,12 +80,12 @@ test('a rollback gives the state back to the older pod', async (t) => {
   const { setRevision, processIn } = await setUp(t);
   setRevision('old', 8);
   setRevision('new', 9);
-  await processIn('new').secrets.load('claim');
+  await processIn('new').secrets.load();
   const restarted = processIn('old');
   assert.match(await restarted.reason(), /has taken over/);
   setRevision('old', 10);
   assert.equal(await restarted.reason(), '');
-  await restarted.secrets.load('claim');
+  await restarted.secrets.load();
   assert.match(await processIn('new').reason(), /pod old has taken over/);
 });
 

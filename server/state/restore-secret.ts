@@ -4,13 +4,9 @@ import { Connection } from '../datastore/sqlite/connection.ts';
 import { migrate } from '../datastore/sqlite/migrations.ts';
 import type { StateSecrets } from './state-secrets.ts';
 
-/** Fills the data folder with the newest state, unless that is damaged. A restore replaces it either way. */
-export async function loadIfReadable(secrets: StateSecrets, how: 'claim' | 'read'): Promise<void> {
-  try {
-    await secrets.load(how);
-  } catch (error) {
-    if (!hasCode(error, 'STORAGE_CORRUPT') && !hasCode(error, 'STORAGE_FAILED')) throw error;
-  }
+/** Throws the error unless it says that the state is damaged. A restore replaces such a state too. */
+export function ignoreDamage(error: unknown): undefined {
+  if (!hasCode(error, 'STORAGE_CORRUPT') && !hasCode(error, 'STORAGE_FAILED')) throw error;
 }
 
 /**
@@ -27,7 +23,7 @@ export async function restoreIntoSecret(
     const rule = `${secrets.label} would be overwritten: back it up, and pass -force`;
     throw new SpiffeError('ALREADY_EXISTS', rule);
   }
-  await loadIfReadable(secrets, 'claim');
+  await secrets.load().catch(ignoreDamage);
   const restored = restoreBackup(options);
   const connection = new Connection(places.databasePath);
   try {

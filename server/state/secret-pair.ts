@@ -1,9 +1,12 @@
+import type { Clock } from '../../common/clock/clock.ts';
+import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
+import { chooseCopy } from './choose-copy.ts';
 import { ClaimedSecret, ForbiddenError } from './claimed-secret.ts';
 import type { SecretApi, SecretData } from './claimed-secret.ts';
 import { keepDivergedCopy, whenDiverged } from './diverged-copies.ts';
 import type { StateConfig } from './state-config.ts';
-import { chooseCopy, findCopy, includes, isNewer, type StateCopy } from './state-copy.ts';
+import { findCopy, includes, isNewer, type StateCopy } from './state-copy.ts';
 
 /** The values of both Secrets. */
 export interface PairData {
@@ -24,14 +27,16 @@ export class SecretPair {
   primaryRefusal: string | undefined;
   readonly #api: SecretApi;
   readonly #config: StateConfig;
+  readonly #clock: Clock;
   readonly #log: Logger;
 
-  constructor(api: SecretApi, config: StateConfig, holder: string, log: Logger) {
+  constructor(api: SecretApi, config: StateConfig, holder: string, clock: Clock, log: Logger) {
     const { namespace, name } = config;
     this.primary = new ClaimedSecret(api, namespace, `${name}-primary`, holder);
     this.mirror = new ClaimedSecret(api, namespace, name, holder);
     this.#api = api;
     this.#config = config;
+    this.#clock = clock;
     this.#log = log;
   }
 
@@ -68,15 +73,19 @@ export class SecretPair {
 
   /** Stores a copy that the server does not continue with, and logs where. */
   async keepDiverged(copy: StateCopy): Promise<void> {
-    if (this.primaryRefusal !== undefined) {
-      const reason = this.primaryRefusal;
+    try {
+      const kept = await keepDivergedCopy(this.#api, this.#config, copy);
+      this.#log.error('Two copies of the state have diverged; the server continues with one', {
+        reason: `the other was in ${copy.label}, and is now in ${kept}: ${whenDiverged}`,
+      });
+    } catch (error) {
+      if (!(error instanceof ForbiddenError)) throw error;
+      // A quota also answers 403. That must not pass for a role without the primary.
+      if (this.primaryRefusal === undefined)
+        throw new SpiffeError('STORAGE_UNAVAILABLE', error.message);
+      const reason = error.message;
       this.#log.error('Failed to keep a diverged copy of the state', { name: copy.label, reason });
-      return;
     }
-    const kept = await keepDivergedCopy(this.#api, this.#config, copy);
-    this.#log.error('Two copies of the state have diverged; the server continues with one', {
-      reason: `the other was in ${copy.label}, and is now in ${kept}: ${whenDiverged}`,
-    });
   }
 
   /** Logs that a Secret has gone back, as it does after a restore of etcd. */
@@ -107,7 +116,8 @@ export class SecretPair {
     // Another installation takes over only through the primary. A new root that 0.5 has made in an
     // emptied mirror does not.
     const isPrimary = secret === this.primary || this.primaryRefusal !== undefined;
-    const { chosen, diverged } = chooseCopy(isPrimary ? [found, own] : [own, found]);
+    const copies = isPrimary ? [found, own] : [own, found];
+    const { chosen, diverged } = chooseCopy(copies, this.#clock.now());
     for (const copy of diverged) await this.keepDiverged(copy);
     if (chosen === found) throw secret.replacedBy(data);
   }

@@ -1,12 +1,18 @@
 // What happens to the state when Secrets are emptied, deleted or put back, and after a rollback to 0.5.
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { readdirSync } from 'node:fs';
 import { test, type TestContext } from 'node:test';
 import { FakeClock } from '../../testkit/fake-clock.ts';
 import { FakeSecrets } from '../../testkit/kubernetes/fake-secrets.ts';
 import { seededRandom } from '../../testkit/random.ts';
 import { block, blocked, startStateStorage } from '../../testkit/server/state-storage.ts';
+import { stateSecretsOn } from '../../testkit/server/state-storage.ts';
+import { temporaryFolder } from '../../testkit/temporary-folder.ts';
 import { checkDivergedCopies } from '../cli/check/state-findings.ts';
+import { noteRestore, readDatabase } from '../datastore/sqlite/copy.ts';
 import { openSqliteDatastore } from '../datastore/sqlite/sqlite-datastore.ts';
+import { readNewestState } from './backup-secret.ts';
 import { unpack, type StoredState } from './state-format.ts';
 
 const [primary, mirror] = ['sigil-state-primary', 'sigil-state'];
@@ -16,16 +22,27 @@ const hasDiverged = 'Two copies of the state have diverged; the server continues
 const withoutLineage = (data: Record<string, string>) =>
   Object.fromEntries(Object.entries(data).filter(([key]) => key !== 'lineage'));
 
-function cluster(t: TestContext) {
+/** `caLifetimeMs` is that of the CA which a server makes if it finds none. */
+function cluster(t: TestContext, caLifetimeMs = 1000) {
   const api = new FakeSecrets();
-  const start = async (folder?: string) => {
+  api.create(mirror);
+  const startWithCa = async (folder: string | undefined) => {
     const server = await startStateStorage(api, { folder });
+    if (server.connection.all('SELECT 1 FROM ca_journals').length > 0) return server;
+    const notAfterMs = server.clock.now() + caLifetimeMs;
+    const ca = { authorityId: randomUUID(), notAfterMs, chainDer: [] };
+    const journal = Buffer.from(JSON.stringify({ version: 1, x509: [ca], jwt: [] }));
+    await server.store.journals.save(undefined, ca.authorityId, journal, 0);
+    return server;
+  };
+  const start = async (folder?: string) => {
+    const server = await startWithCa(folder);
     t.after(() => server.store.close());
     return server;
   };
   /** Starts a server, blocks these names, and ends it without a last write. */
   const run = async (folder: string | undefined, ...names: string[]) => {
-    const server = await startStateStorage(api, { folder });
+    const server = await startWithCa(folder);
     for (const name of names) await block(server.store, name);
     const all = (await blocked(server.store)).join('');
     await server.store.close();
@@ -166,6 +183,69 @@ test('an upgrade recovers the state after a forced rollback, and keeps what 0.5 
   await runAs05('x', 'y');
   const { all, logged } = await run(undefined);
   assert.deepEqual([all, logged, kept()], ['a', [hasDiverged], [['x', 'y']]]);
+});
+
+test('an upgrade continues with a mirror that 0.5 has filled again after a forced rollback', async (t) => {
+  const { api, run, runAs05 } = cluster(t);
+  await run(undefined, 'a');
+  api.create(mirror, withoutLineage(api.dataOf(mirror)));
+  await runAs05('b');
+  assert.equal((await run(undefined)).all, 'ab');
+});
+
+test('a primary whose CAs have expired gives way to another installation', async (t) => {
+  const [old, current] = [cluster(t, -1), cluster(t)];
+  await old.run(undefined, 'x', 'y');
+  await current.runAs05('a');
+  current.api.create(primary, old.api.dataOf(primary));
+  assert.deepEqual([(await current.run(undefined)).all, current.kept()], ['a', [['x', 'y']]]);
+});
+
+test('a restored state wins over a copy with more changes that the restore did not see', async (t) => {
+  const { run, copySecrets, kept } = cluster(t);
+  await run(undefined, 'a');
+  const putBackEarlier = copySecrets();
+  await run(undefined, 'x', 'y', 'z');
+  const putBack = copySecrets();
+  putBackEarlier(primary, mirror);
+  const { folder, config } = await run(undefined);
+  noteRestore(config.databasePath, 1);
+  await run(folder);
+  putBack(primary);
+  assert.deepEqual([(await run(undefined)).all, kept()], ['a', [['a', 'x', 'y', 'z']]]);
+});
+
+test('a server that ends again and again before its first write keeps no copy of 0.5', async (t) => {
+  const { api, run, runAs05, kept } = cluster(t);
+  const folder = temporaryFolder();
+  for (const name of 'abc') {
+    await runAs05(name);
+    await stateSecretsOn(api, { folder }).secrets.load();
+  }
+  assert.deepEqual([(await run(folder)).all, kept()], ['abc', []]);
+});
+
+test('a server writes over no diverged copy that a quota keeps it from storing', async (t) => {
+  const { api, run, runAs05 } = cluster(t);
+  await run(undefined, 'a');
+  api.create(mirror);
+  await runAs05('x');
+  const { state } = api.dataOf(mirror);
+  api.forbidden.add('sigil-state-diverged-1');
+  await assert.rejects(run(undefined), { code: 'STORAGE_UNAVAILABLE' });
+  assert.equal(api.dataOf(mirror)['state'], state);
+});
+
+test('reading the newest state leaves an outdated data folder as it is', async (t) => {
+  const { api, run } = cluster(t);
+  const { config, clock, folder } = await run(undefined, 'a');
+  await run(undefined, 'b');
+  const files = readdirSync(folder);
+  const host = { env: {}, clock, version: 'test', secretApi: api };
+  const blocks = await readNewestState(config, host, ({ databasePath = '' }) =>
+    readDatabase(databasePath, (database) => database.all('SELECT * FROM blocks')),
+  );
+  assert.deepEqual([blocks.length, readdirSync(folder)], [2, files]);
 });
 
 test('a server destroys no diverged copy when all places for them are full', async (t) => {

@@ -1,5 +1,5 @@
-// Decides which of several copies of the state is the newest. Each copy lists the server processes
-// that have written it, so a copy that includes another can be told from one that has diverged.
+// Each copy of the state lists the server processes that have written it, so a copy that includes
+// another can be told from one that has diverged.
 import { createHash } from 'node:crypto';
 import type { SecretData } from './claimed-secret.ts';
 import { findUnpacked, pack, type StateSource } from './state-format.ts';
@@ -9,8 +9,6 @@ type Writer = readonly [id: string, writes: number];
 
 /** The history of a copy. */
 export interface Lineage {
-  /** Chosen at the first write. Empty for a state that only 0.5 has written. */
-  readonly installation: string;
   /** Oldest first. */
   readonly writers: readonly Writer[];
 }
@@ -39,16 +37,14 @@ export function findCopy(label: string, data: SecretData): StateCopy | undefined
   const source = (findUnpacked(packedSource) ?? { folder: '', revision: 0 }) as StateSource;
   const stored = findUnpacked(lineage) as StoredLineage | undefined;
   const values = { state, source: packedSource, derived, lineage };
-  const installation = stored?.installation ?? '';
   const writers = writersOf(digest, source.revision, stored);
-  return { label, values, digest, source, installation, writers };
+  return { label, values, digest, source, writers };
 }
 
 /** Returns the value `lineage` for a state. */
 export function packLineage(lineage: Lineage, state: Buffer, revision: number): Buffer {
-  const { installation } = lineage;
   const writers = lineage.writers.slice(-maxWriters);
-  return pack({ installation, writers, digest: digestOf(state), revision } satisfies StoredLineage);
+  return pack({ writers, digest: digestOf(state), revision } satisfies StoredLineage);
 }
 
 /** Returns true if `copy` is `other`, or was made from it by further writes. */
@@ -59,28 +55,6 @@ export function includes(copy: Lineage, other: Lineage): boolean {
 
 export function isNewer(copy: Lineage, other: Lineage): boolean {
   return includes(copy, other) && !includes(other, copy);
-}
-
-/**
- * Chooses the copy to continue with, and returns it with those that hold changes which it lacks.
- * The first of `copies` decides the installation. Of that installation's copies, the one with the
- * most changes wins, so two servers that compare the same copies agree.
- */
-export function chooseCopy(copies: readonly StateCopy[]): {
-  readonly chosen: StateCopy | undefined;
-  readonly diverged: readonly StateCopy[];
-} {
-  const [first] = copies;
-  if (first === undefined) return { chosen: undefined, diverged: [] };
-  const newest = copies.filter((copy) => !copies.some((other) => isNewer(other, copy)));
-  const heirOfFirst = newest.find((copy) => includes(copy, first)) ?? first;
-  let chosen = heirOfFirst;
-  for (const copy of newest) {
-    const hasMoreChanges = copy.source.revision > chosen.source.revision;
-    if (copy.installation === heirOfFirst.installation && hasMoreChanges) chosen = copy;
-  }
-  const diverged = newest.filter((copy) => copy.digest !== chosen.digest);
-  return { chosen, diverged };
 }
 
 /** A change that recorded no lineage counts as the write of a writer that is named by its hash. */

@@ -219,12 +219,20 @@ test('a vanished key file does not remove the keys from the Secret', async (t) =
   await assert.rejects(block(store, 'b'), /keys is missing/);
 });
 
-test('a damaged Secret stops the start, and stays as it is', async (t) => {
+test('a server continues with the readable Secret, and does not start if both are damaged', async (t) => {
   const { api, store } = await setUp(t);
   await block(store, 'a');
-  api.create('sigil-state', { ...api.dataOf('sigil-state'), state: 'AAAA' });
+  const names = ['sigil-state', 'sigil-state-primary'];
+  const damage = (name: string) => api.create(name, { ...api.dataOf(name), state: 'AAAA' });
+  for (const name of names) {
+    damage(name);
+    const next = await start(api);
+    assert.deepEqual(await blocked(next.store), ['a']);
+    await next.store.close();
+  }
+  for (const name of names) damage(name);
   await assert.rejects(start(api), { code: 'STORAGE_CORRUPT' });
-  assert.equal(api.dataOf('sigil-state')['state'], 'AAAA');
+  for (const name of names) assert.equal(api.dataOf(name)['state'], 'AAAA');
 });
 
 test('observations gain a gap after a crash or if they did not fit, but not after a shutdown', async (t) => {

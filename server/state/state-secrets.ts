@@ -17,12 +17,13 @@ import type { Connection } from '../datastore/sqlite/connection.ts';
 import { lockForServer } from '../datastore/sqlite/server-lock.ts';
 import { readSnapshot, type WriteKind } from '../datastore/sqlite/snapshot.ts';
 import { clientFor } from '../publication/config-map.ts';
+import { chooseCopy } from './choose-copy.ts';
 import { ClaimedSecret, type SecretApi, type SecretData } from './claimed-secret.ts';
 import { fillFolder, findFolderCopy, folderIdOf, recordCopy } from './data-folder.ts';
 import { Handover } from './handover.ts';
 import { SecretPair, type PairData } from './secret-pair.ts';
 import type { StateConfig } from './state-config.ts';
-import { chooseCopy, findCopy, includes, packLineage } from './state-copy.ts';
+import { findCopy, includes, packLineage } from './state-copy.ts';
 import type { Lineage, StateCopy } from './state-copy.ts';
 import { checkSpace, findUnpacked, maxSecretBytes, pack, packState } from './state-format.ts';
 import type { StateSource } from './state-format.ts';
@@ -60,7 +61,7 @@ export class StateSecrets {
   readonly #writerId = randomBytes(8).toString('hex');
   #writes = 0;
   /** The history that this process continues. */
-  #loaded: Lineage = { installation: randomUUID(), writers: [] };
+  #loaded: Lineage = { writers: [] };
   /** The copy that this process last loaded or wrote. */
   #own: StateCopy | undefined;
   #keyFiles: KeyFiles = {};
@@ -74,7 +75,7 @@ export class StateSecrets {
     this.#host = host;
     this.#log = host.log ?? silentLogger;
     this.#holder = holder;
-    this.#pair = new SecretPair(api, config, holder, this.#log);
+    this.#pair = new SecretPair(api, config, holder, host.clock, this.#log);
     this.#traffic = new ClaimedSecret(api, namespace, `${config.name}-traffic`, holder);
     if (name === undefined || uid === undefined) return;
     const { primary } = this.#pair;
@@ -105,31 +106,41 @@ export class StateSecrets {
   }
 
   /**
-   * Finds the newest copy, and fills the data folder unless that holds it. Returns the files that it
-   * put aside, or undefined if it changed nothing. `claim` also ends the writes of every other
-   * server. Throws FAILED_PRECONDITION while a server uses the folder, STORAGE_CORRUPT, and
-   * ReplacedError in a pod that Kubernetes has given up.
+   * Ends the writes of every other server, and fills the data folder with the newest copy unless it
+   * holds that. Returns the files that it put aside, or undefined if it changed nothing. Throws
+   * FAILED_PRECONDITION while a server uses the folder, STORAGE_CORRUPT, and ReplacedError in a pod
+   * that Kubernetes has given up.
    */
-  async load(how: 'claim' | 'read'): Promise<readonly string[] | undefined> {
+  async load(): Promise<readonly string[] | undefined> {
     makeFolder(dirname(this.#config.databasePath), 0o750);
     const lock = lockForServer(this.#config.databasePath);
     try {
-      const data = how === 'claim' ? await this.#claim() : await this.#pair.read();
-      const traffic = await this.#traffic[how]().catch((): SecretData => ({}));
+      await this.#handover?.getOwnPod();
+      const data = await this.#pair.claim();
+      const traffic = await this.#traffic.claim().catch((): SecretData => ({}));
       const { chosen, diverged, isInFolder } = this.#choose(data);
       if (chosen === undefined) return undefined;
       // Only a volume's state can be too large for a Secret, and `fillFolder` keeps its files.
       const toKeep = diverged.filter(({ values }) => values.state.length <= maxSecretBytes);
-      if (how === 'claim') {
-        for (const copy of toKeep) await this.#pair.keepDiverged(copy);
-        for (const copy of this.#copiesIn(data)) this.#pair.warnIfOlder(copy, chosen);
-      }
+      for (const copy of toKeep) await this.#pair.keepDiverged(copy);
+      for (const copy of this.#copiesIn(data)) this.#pair.warnIfOlder(copy, chosen);
       this.#continueWith(chosen);
-      if (isInFolder) return undefined;
-      return this.#fill(chosen, traffic, data.mirror['holder'] ?? data.primary?.['holder']);
+      return isInFolder ? undefined : this.#fill(this.#config, chosen, data, traffic);
     } finally {
       lock.release();
     }
+  }
+
+  /**
+   * Writes the newest copy into the files of `target`, and changes nothing else. Returns false if
+   * the data folder holds that copy, or if there is none. Throws STORAGE_CORRUPT.
+   */
+  async copyNewestTo(target: StateConfig): Promise<boolean> {
+    const data = await this.#pair.read();
+    const { chosen, isInFolder } = this.#choose(data);
+    if (chosen === undefined || isInFolder) return false;
+    this.#fill(target, chosen, data, await this.#traffic.read().catch((): SecretData => ({})));
+    return true;
   }
 
   /** Writes the state as the connection sees it at the time of the call. Throws RESOURCE_EXHAUSTED and ReplacedError. */
@@ -147,7 +158,7 @@ export class StateSecrets {
     const source = pack({ folder: folderIdOf(this.#config), revision } satisfies StateSource);
     // A write that seems to fail may still arrive, so each attempt has a number of its own.
     const writers = [...this.#loaded.writers, [this.#writerId, ++this.#writes] as const];
-    const lineage = packLineage({ ...this.#loaded, writers }, state, revision);
+    const lineage = packLineage({ writers }, state, revision);
     const values = { state, source, derived, lineage };
     await this.#pair.write(values, this.#own);
     this.#own = findCopy('the running server', values);
@@ -199,11 +210,6 @@ export class StateSecrets {
     await this.#pair.primary.write({ stopped: Buffer.from(this.#holder) });
   }
 
-  async #claim(): Promise<PairData> {
-    await this.#handover?.getOwnPod();
-    return this.#pair.claim();
-  }
-
   #copiesIn({ primary = {}, mirror }: PairData): StateCopy[] {
     const copies = [findCopy(this.#pair.primary.label, primary), findCopy(this.label, mirror)];
     return copies.filter((copy) => copy !== undefined);
@@ -211,13 +217,14 @@ export class StateSecrets {
 
   /** If copies belong to different installations, the least exposed place decides. */
   #choose(data: PairData) {
-    const inSecrets = this.#copiesIn(data);
+    const inSecrets = withoutDamaged(this.#copiesIn(data));
+    const inPrimary = inSecrets.find(({ label }) => label === this.#pair.primary.label);
+    const inMirror = inSecrets.find(({ label }) => label === this.label);
     const { copy: inFolder, base } = findFolderCopy(this.#config, inSecrets) ?? {};
-    const inPrimary = findCopy(this.#pair.primary.label, data.primary ?? {});
-    const inMirror = findCopy(this.label, data.mirror);
     const order =
       base === undefined ? [inPrimary, inMirror, inFolder] : [inPrimary, inFolder, inMirror];
-    const { chosen, diverged } = chooseCopy(order.filter((copy) => copy !== undefined));
+    const copies = order.filter((copy) => copy !== undefined);
+    const { chosen, diverged } = chooseCopy(copies, this.#host.clock.now());
     const isInFolder = chosen !== undefined && inFolder !== undefined && includes(inFolder, chosen);
     this.stateBytes = Math.max(0, ...inSecrets.map(({ values }) => values.state.length));
     return { chosen, diverged, isInFolder };
@@ -225,17 +232,24 @@ export class StateSecrets {
 
   #continueWith(copy: StateCopy): void {
     this.#own = copy;
-    this.#loaded = { installation: copy.installation || randomUUID(), writers: copy.writers };
+    this.#loaded = copy;
     this.#keyFiles = keyFilesIn(findUnpacked(copy.values.state) ?? {});
   }
 
-  #fill(copy: StateCopy, { traffic }: SecretData, lastHolder: Buffer | undefined): string[] {
+  #fill(target: StateConfig, copy: StateCopy, data: PairData, { traffic }: SecretData): string[] {
+    const lastHolder = data.mirror['holder'] ?? data.primary?.['holder'];
     const nowMs = Math.floor(this.#host.clock.now());
     const observed = findTraffic(traffic);
     const observedRows = (schema: number) =>
       observed?.schema === schema ? trafficTables(observed, String(lastHolder), nowMs) : [];
-    return fillFolder(this.#config, copy, observedRows, { codeVersion: this.#host.version, nowMs });
+    return fillFolder(target, copy, observedRows, { codeVersion: this.#host.version, nowMs });
   }
+}
+
+/** If no Secret is readable, the damage must show, because the data folder may be far behind. */
+function withoutDamaged(copies: readonly StateCopy[]): readonly StateCopy[] {
+  const readable = copies.filter(({ values }) => findUnpacked(values.state) !== undefined);
+  return readable.length > 0 ? readable : copies;
 }
 
 /** The chart sets this annotation while the mirror holds the only copy of the state. */

@@ -23,7 +23,7 @@ export async function openState(context: ServerContext): Promise<OpenState> {
   const secrets = new StateSecrets(config.stateSecret, { ...context, log });
   const putAside = await waitForStorage(context, async () => {
     await waitForTurn(context, secrets, log);
-    return secrets.load('claim');
+    return secrets.load();
   });
   if (putAside !== undefined) log.info('Loaded the state from the Secret');
   for (const path of putAside ?? [])

@@ -46,7 +46,7 @@ export function stateSecretsOn(api: FakeSecrets, options: StorageOptions = {}) {
 export async function startStateStorage(api: FakeSecrets, options: StorageOptions = {}) {
   const parts = stateSecretsOn(api, options);
   const { secrets, config, clock } = parts;
-  const putAside = await secrets.load('claim');
+  const putAside = await secrets.load();
   if (config.keysPath !== undefined) writeFileSync(config.keysPath, '', { flag: 'a' });
   let connection!: Connection;
   const store = openSqliteDatastore({

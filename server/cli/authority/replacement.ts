@@ -100,8 +100,8 @@ export class Replacement {
       await this.#revoke(jwt, retired);
     }
 
-    for (const authority of status.authorities)
-      if (!retired.includes(authority)) print(describeKept(authority));
+    const kept = status.authorities.filter((authority) => !retired.includes(authority));
+    for (const authority of kept) print(describeKept(authority));
     print('Done. Make a new backup, because an older one would bring the revoked keys back.');
   }
 

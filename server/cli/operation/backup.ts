@@ -14,8 +14,8 @@ import { keyFilesOf, placesOf, settingsOf } from '../../backup/places.ts';
 import { previewRestore, restoreBackup } from '../../backup/restore.ts';
 import type { Restored, RestoreOptions, RestorePreview } from '../../backup/restore.ts';
 import type { ServerConfig } from '../../config.ts';
-import { backUpSecret } from '../../state/backup-secret.ts';
-import { loadIfReadable, restoreIntoSecret } from '../../state/restore-secret.ts';
+import { backUpSecret, readNewestState } from '../../state/backup-secret.ts';
+import { ignoreDamage, restoreIntoSecret } from '../../state/restore-secret.ts';
 import { StateSecrets, type StateHost } from '../../state/state-secrets.ts';
 import { fileConfigFlags, loadConfig } from './config-flags.ts';
 import { previewLines } from './restore-preview.ts';
@@ -116,9 +116,10 @@ async function backUp(
     if (stateSecret !== undefined) return backUpSecret(secretName, stateSecret, options);
     throw new SpiffeError('USAGE', '-secret needs the block state_secret in the configuration');
   }
-  if (stateSecret !== undefined && !(await isSocketServed(socketPath)))
-    await new StateSecrets(stateSecret, options).load('read');
-  return createBackup(options);
+  if (stateSecret === undefined || (await isSocketServed(socketPath))) return createBackup(options);
+  return readNewestState(stateSecret, options, (paths) =>
+    createBackup({ ...options, places: { ...options.places, ...paths } }),
+  );
 }
 
 interface RestoreTarget {
@@ -149,13 +150,18 @@ function targetOf(
     };
   }
   const local = { ...options, places: placesOf(config) };
-  const secrets = stateSecret && new StateSecrets(stateSecret, { ...options, env });
+  const previewAt = (paths: object) => previewRestore({ ...local.places, ...paths }, input, clock);
+  if (stateSecret === undefined) {
+    return {
+      preview: () => Promise.resolve(previewAt({})),
+      restore: () => Promise.resolve(restoreBackup(local)),
+    };
+  }
+  const host = { ...options, env };
   return {
-    async preview() {
-      if (secrets !== undefined) await loadIfReadable(secrets, 'read');
-      return previewRestore(local.places, input, clock);
-    },
-    restore: async () => (secrets ? restoreIntoSecret(secrets, local) : restoreBackup(local)),
+    preview: async () =>
+      (await readNewestState(stateSecret, host, previewAt).catch(ignoreDamage)) ?? previewAt({}),
+    restore: () => restoreIntoSecret(new StateSecrets(stateSecret, host), local),
   };
 }
 
