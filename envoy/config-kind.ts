@@ -8,9 +8,20 @@ import type { ConfigNode } from './config-tree.ts';
  * Any other input would pass the lint rules without being checked. Throws CONFIG_INVALID.
  */
 export function checkIsEnvoyConfig(root: ConfigNode): void {
+  checkIsNoConfigMap(root);
   const dumps = root.get('configs')?.items();
   if (dumps !== undefined) checkDump(root, dumps);
   else checkBootstrap(root);
+}
+
+function checkIsNoConfigMap(root: ConfigNode): void {
+  if (root.get('kind')?.text() !== 'ConfigMap') return;
+  const keys = root.get('data')?.entries() ?? [];
+  const names = keys.map(([key]) => key).filter((key) => /^[\w.-]{1,253}\.(ya?ml|json)$/.test(key));
+  const key = names.find((name) => name.includes('envoy')) ?? names[0] ?? 'KEY';
+  const extract = `kubectl get configmap NAME -o jsonpath='{.data.${key.replaceAll('.', '\\.')}}'`;
+  const remedy = `pipe in the file that it embeds, as in: ${extract} | sigil-agent envoy lint -`;
+  throw configError(root, `this is a Kubernetes ConfigMap: ${remedy}`);
 }
 
 function checkDump(root: ConfigNode, dumps: readonly ConfigNode[]): void {

@@ -32,10 +32,18 @@ export function resourcesOf(
   const dynamic = bootstrap?.get('dynamic_resources');
   const { service } = kinds[kind];
   const source = dynamic?.get(`${service}_config`) ?? dynamic?.get(`${service}_resources_locator`);
-  return [
-    ...(bootstrap?.at('static_resources', `${kind}s`)?.items() ?? []),
-    ...((source && readSource(source, `dynamic ${kind}s`, reader)) ?? []),
-  ];
+  const own = bootstrap?.at('static_resources', `${kind}s`)?.items() ?? [];
+  if (source === undefined || isServedByMesh(source, bootstrap)) return own;
+  return [...own, ...(readSource(source, `dynamic ${kind}s`, reader) ?? [])];
+}
+
+/** Returns true for the source of `envoy bootstrap -mesh`, whose resources the agent writes. */
+function isServedByMesh(source: ConfigNode, bootstrap: ConfigNode | undefined): boolean {
+  const [service] = source.at('api_config_source', 'grpc_services')?.items() ?? [];
+  return (
+    bootstrap?.at('node', 'cluster')?.text() === 'sigil-sidecar' &&
+    service?.at('envoy_grpc', 'cluster_name')?.text() === 'sigil_agent'
+  );
 }
 
 /** Returns the static secret or the secret in a file that an SdsSecretConfig names. Warns if there is none. */

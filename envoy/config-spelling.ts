@@ -11,7 +11,11 @@ export function canonicalText(field: string, text: string): string {
   const type = enums.get(field);
   if (type === undefined) return text;
   const values = definitionOf(type).fields.values();
-  return values.find(({ number }) => number === Number(text))?.name ?? text.toUpperCase();
+  const upper = text.toUpperCase();
+  const value = values.find(
+    ({ name, number }) => number === Number(text) || name.toUpperCase() === upper,
+  );
+  return value?.name ?? upper;
 }
 
 const tls = 'envoy.extensions.transport_sockets.tls.v3';
@@ -24,6 +28,7 @@ const enums = new Map([
     'envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager.ForwardClientCertDetails',
   ],
   ['san_type', `${tls}.SubjectAltNameMatcher.SanType`],
+  ['tls_minimum_protocol_version', `${tls}.TlsParameters.TlsProtocol`],
   ['trust_chain_verification', `${tls}.CertificateValidationContext.TrustChainVerification`],
 ]);
 
@@ -32,6 +37,8 @@ const booleans = new Set([
   'allow_expired_certificate',
   'auto_san_validation',
   'auto_sni_san_validation',
+  'disable_stateful_session_resumption',
+  'disable_stateless_session_resumption',
   'ignore_case',
   'require_client_certificate',
   'set_node_on_first_message_only',

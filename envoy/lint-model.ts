@@ -17,16 +17,16 @@ export interface TlsContext {
 
 /** The input of the lint rules, from a bootstrap or from `/config_dump`. */
 export interface EnvoyConfig {
-  /** The input, and the resources from other files. */
-  readonly documents: readonly ConfigNode[];
   readonly bootstrap: ConfigNode | undefined;
   readonly clusters: ReadonlyMap<string, ConfigNode>;
   readonly contexts: readonly TlsContext[];
   /** The SDS subscriptions, one for each slot with an `api_config_source`. */
   readonly sources: readonly SdsSource[];
+  /** True if it asks the agent for the token of an outside API. */
+  readonly usesToken: boolean;
 }
 
-export interface SdsSource {
+interface SdsSource {
   /** The enclosing `sds_config`. */
   readonly config: ConfigNode;
   readonly api: ConfigNode;
@@ -43,13 +43,19 @@ export function readEnvoyConfig(root: ConfigNode, reader: ConfigReader): EnvoyCo
     ),
   ];
   const slots = contexts.flatMap((one) => [...one.certificates, ...one.bundles]);
+  const fromFiles = [...clusters, ...listeners].filter(({ place }) => place.file !== undefined);
   return {
-    documents: [root, ...[...clusters, ...listeners].filter((one) => one.place.file !== undefined)],
     bootstrap: bootstrapOf(root),
     clusters: new Map(clusters.map((one) => [one.get('name')?.text() ?? '', one])),
     contexts,
     sources: slots.flatMap((slot) => sourceOf(slot) ?? []),
+    usesToken: [root, ...fromFiles].some((document) => mapsBelow(document).some(isTokenSlot)),
   };
+}
+
+function isTokenSlot(map: ConfigNode): boolean {
+  const name = map.get('name')?.text() ?? '';
+  return map.get('sds_config') !== undefined && name.startsWith('token:');
 }
 
 /** Returns a slot's gRPC subscription, or undefined if its secret comes from a file or ADS. */
@@ -136,9 +142,21 @@ function contextsBelow(
     if (common === undefined && !node.get('@type')?.text()?.endsWith('streamTlsContext')) return [];
     const secrets = common && secretsOf(root, common, reader);
     if (secrets !== undefined) return [{ ...side, node, ...secrets }];
+    if (side.direction === 'upstream' && verifiesHostName(node)) return [];
     warn(node, 'this TLS context was not checked, because it has no SDS subscription to the agent');
     return [];
   });
+}
+
+/** Returns true if a context verifies an ordinary HTTPS server: by its own CAs and exact host names, without exceptions. */
+function verifiesHostName(context: ConfigNode): boolean {
+  const validation = context.at('common_tls_context', 'validation_context');
+  const matchers = validation?.get('match_typed_subject_alt_names')?.items() ?? [];
+  const isHostName = (node: ConfigNode) =>
+    node.get('san_type')?.text() === 'DNS' && node.at('matcher', 'exact') !== undefined;
+  const hasOnlyCasAndMatchers =
+    validation?.get('trusted_ca') !== undefined && validation.entries().length === 2;
+  return hasOnlyCasAndMatchers && matchers.length > 0 && matchers.every(isHostName);
 }
 
 /** Returns undefined for a context without a gRPC subscription, which need not be meant for SPIFFE. */

@@ -38,17 +38,6 @@ export const nameRules: readonly Rule[] = [
     fix: 'give this secret an initial_fetch_timeout such as 15s; keep 0s for the certificate and the roots of listeners',
     find: (config) => blockingUpstreamSlots(config.contexts),
   },
-  {
-    rule: 'node-identity-missing',
-    risk: 'Envoy refuses an SDS configuration without both, and does not start',
-    fix: 'set node.id and node.cluster in the bootstrap; Envoy also takes them from --service-node and --service-cluster, which lint cannot see',
-    find: (config) => {
-      if (config.sources.length === 0 || config.bootstrap === undefined) return [];
-      const node = config.bootstrap.get('node');
-      const isComplete = ['id', 'cluster'].every((key) => (node?.get(key)?.text() ?? '') !== '');
-      return isComplete ? [] : [node ?? config.bootstrap];
-    },
-  },
 ];
 
 function nameOf(slot: ConfigNode): string {

@@ -1,7 +1,7 @@
 import type { ConfigNode } from './config-tree.ts';
 import type { EnvoyConfig } from './lint-model.ts';
 
-/** One problem in an Envoy configuration. */
+/** One setting that makes an Envoy unsafe or broken. */
 export interface Finding {
   readonly rule: string;
   /** The 1-based line in the input. */

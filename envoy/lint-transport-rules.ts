@@ -1,7 +1,7 @@
 import { maxSocketPathBytes } from './bootstrap-options.ts';
 import { mapsBelow, type ConfigNode } from './config-tree.ts';
 import type { LintOptions, Rule } from './lint-rule.ts';
-import type { EnvoyConfig, SdsSource } from './lint-model.ts';
+import type { EnvoyConfig } from './lint-model.ts';
 
 /** With a shorter timeout, the ports open before the agent can respond after a node restart. */
 const minFetchTimeoutSeconds = 5;
@@ -9,12 +9,6 @@ const minConnectTimeoutSeconds = 0.25;
 
 /** Rules about the connection to the agent. */
 export const transportRules: readonly Rule[] = [
-  {
-    rule: 'google-grpc',
-    risk: 'the second gRPC client of Envoy opens its own connections, resolves the socket differently and is missing from many builds',
-    fix: 'use envoy_grpc with the name of a cluster whose endpoint is the socket of the agent',
-    find: (config) => services(config).flatMap(({ service }) => service.get('google_grpc') ?? []),
-  },
   {
     rule: 'sds-api-type-wrong',
     risk: 'Envoy does not start, or asks in a protocol that the agent does not serve',
@@ -43,15 +37,6 @@ export const transportRules: readonly Rule[] = [
     find: shortTimeouts,
   },
   {
-    rule: 'node-in-every-message',
-    risk: 'each acknowledgement carries the whole Node, about 60 kB, instead of 90 bytes',
-    fix: 'set set_node_on_first_message_only: true in api_config_source',
-    find: (config) =>
-      config.sources
-        .filter(({ api }) => api.get('set_node_on_first_message_only')?.text() !== 'true')
-        .map(({ api }) => api),
-  },
-  {
     rule: 'admin-exposed',
     risk: 'the admin interface shows certificates and lets anybody who reaches it stop the sidecar',
     fix: 'bind admin to 127.0.0.1',
@@ -65,15 +50,8 @@ export const transportRules: readonly Rule[] = [
     rule: 'admin-reveals-token',
     risk: "a process that reaches the admin interface can turn on debug logging, which writes the agent's tokens to Envoy's log",
     fix: 'remove admin, or give it allow_paths without /logging',
-    find: ({ documents, bootstrap }) => {
+    find: ({ bootstrap, usesToken }) => {
       const admin = bootstrap?.get('admin');
-      const usesToken = documents
-        .values()
-        .flatMap((one) => mapsBelow(one))
-        .some(
-          (map) =>
-            map.get('sds_config') !== undefined && map.get('name')?.text()?.startsWith('token:'),
-        );
       if (!usesToken || admin?.get('address') === undefined) return [];
       const allowed = admin.get('allow_paths')?.items() ?? [];
       const allowsLogging = allowed.some((path) => {
@@ -85,14 +63,12 @@ export const transportRules: readonly Rule[] = [
   },
 ];
 
-function services(config: EnvoyConfig): { source: SdsSource; service: ConfigNode }[] {
-  return config.sources.flatMap((source) =>
-    (source.api.get('grpc_services')?.items() ?? []).map((service) => ({ source, service })),
-  );
+function services(config: EnvoyConfig): ConfigNode[] {
+  return config.sources.flatMap(({ api }) => api.get('grpc_services')?.items() ?? []);
 }
 
 function clusterNames(config: EnvoyConfig): ConfigNode[] {
-  return services(config).flatMap(({ service }) => service.at('envoy_grpc', 'cluster_name') ?? []);
+  return services(config).flatMap((service) => service.at('envoy_grpc', 'cluster_name') ?? []);
 }
 
 function sdsClusters(config: EnvoyConfig): ConfigNode[] {
@@ -140,7 +116,7 @@ function shortTimeouts(config: EnvoyConfig): ConfigNode[] {
   const fetches = config.sources.flatMap(
     ({ config: sds }) => sds.get('initial_fetch_timeout') ?? [],
   );
-  const streams = services(config).flatMap(({ service }) => service.get('timeout') ?? []);
+  const streams = services(config).flatMap((service) => service.get('timeout') ?? []);
   const connects = sdsClusters(config).flatMap((one) => one.get('connect_timeout') ?? []);
   return [
     ...fetches.filter((node) => isBetween(node, 0, minFetchTimeoutSeconds)),

@@ -5,6 +5,7 @@ import { parse, stringify } from 'yaml';
 import { hasCode } from '../common/errors/spiffe-error.ts';
 import { respell } from '../testkit/envoy/respell.ts';
 import { renderBootstrap } from './bootstrap.ts';
+import { adviceRules } from './lint-advice-rules.ts';
 import { lintEnvoyConfig, lintRules } from './lint.ts';
 
 const folder = (name: string) => new URL(`./${name}/`, import.meta.url);
@@ -19,13 +20,6 @@ const badFiles: readonly (readonly [rule: string, ...lines: string[]])[] = [
   ['client-certificate-optional', 'common_tls_context:'],
   ['combined-validation-missing', 'validation_context_sds_secret_config:'],
   ['federation-needs-all', 'validation_context_sds_secret_config:'],
-  [
-    'google-grpc',
-    '- google_grpc: { target_uri: unix:///run/agent.sock, stat_prefix: sds }',
-    'sds_config: *sds',
-  ],
-  ['node-identity-missing', 'node: { id: orders-1 }'],
-  ['node-in-every-message', 'api_config_source:', 'sds_config: *sds'],
   ['rootca-beside-spiffe-validator', 'custom_validator_config:'],
   ['san-matcher-loose', "- { san_type: URI, matcher: { prefix: 'spiffe://partner.example' } }"],
   ['san-matcher-missing', 'default_validation_context: {}'],
@@ -59,15 +53,82 @@ for (const [rule, ...expected] of badFiles) {
   });
 }
 
+/** Each advice's file, with the text of the line that its warning points to, and how that starts. */
+const adviceFiles = [
+  ['google-grpc', /^- google_grpc:/, 'google-grpc (2 places): '],
+  ['node-identity-missing', /^node:/, 'node-identity-missing: '],
+  ['node-in-every-message', /^api_config_source:/, 'node-in-every-message (2 places): '],
+  ['session-resumption', /^typed_config:/, 'session-resumption: '],
+] as const;
+
+for (const [rule, line, start] of adviceFiles) {
+  test(`lintEnvoyConfig gives one warning and no finding for ${rule}`, () => {
+    const text = read(`testdata/${rule}.yaml`);
+    const { findings, warnings } = lintEnvoyConfig(text);
+    assert.deepEqual(findings, []);
+    assert.deepEqual(
+      warnings.map(({ message }) => message.slice(0, start.length)),
+      [start],
+    );
+    assert.match(text.split('\n')[(warnings[0]?.line ?? 0) - 1]?.trim() ?? '', line);
+  });
+}
+
+test('lintEnvoyConfig repeats an advice for each file that needs it', () => {
+  const text = read('testdata/node-in-every-message.yaml');
+  const { listeners } = (parse(text) as Bootstrap).static_resources;
+  const { warnings } = lintEnvoyConfig(`${text}dynamic_resources: { lds_config: { path: lds } }`, {
+    readFile: () => stringify({ resources: listeners }),
+  });
+  assert.deepEqual(
+    warnings.map(({ file }) => file),
+    [undefined, 'lds'],
+  );
+});
+
+test('lintEnvoyConfig warns of each way to resume a session, in any spelling', () => {
+  const text = read('samples/web-sidecar.yaml');
+  const withoutCache = text.replace(/disable_stateful_session_resumption: true/, '');
+  const onlyTls13 = withoutCache.replaceAll(
+    /( +)common_tls_context:/g,
+    '$&\n$1  tls_params: { tls_minimum_protocol_version: TLSv1_3 }',
+  );
+  for (const [config, count] of [
+    [text, 0],
+    [withoutCache, 1],
+    [onlyTls13, 0],
+    [onlyTls13.replace(/disable_stateless_session_resumption: true/, ''), 1],
+    [text.replace('max_session_keys: 0', ''), 1],
+    [text.replace('max_session_keys: 0', 'max_session_keys: 2'), 1],
+  ] as const) {
+    for (let seed = 0; seed < 3; seed += 1) {
+      const { warnings } = lintEnvoyConfig(respell(parse(config), seed));
+      const resumptions = warnings.filter(({ message }) => message.startsWith('session-'));
+      assert.equal(resumptions.length, count, `seed ${seed}`);
+    }
+  }
+});
+
+test("lintEnvoyConfig warns of an outside API's TLS only if it is weaker than the generated one", () => {
+  const text = renderBootstrap({ node_id: 'a', apis: [{ name: 'b', port: 9001, host: 'b.test' }] });
+  assert.deepEqual(lintEnvoyConfig(text).warnings, []);
+  for (const weaker of [
+    text.replace('exact: b.test', 'suffix: b.test'),
+    text.replace('san_type: DNS', 'san_type: URI'),
+    text.replace(/( +)trusted_ca:/, '$1trust_chain_verification: ACCEPT_UNTRUSTED\n$&'),
+  ])
+    assertReport(weaker, [], /was not checked/);
+});
+
 test('every lint rule has a bad file, and every bad file has a rule', () => {
-  const rules = lintRules.map((one) => one.rule).sort();
+  const rules = [...lintRules, ...adviceRules].map((one) => one.rule).sort();
   const files = readdirSync(folder('testdata')).map((name) => name.replace('.yaml', ''));
   assert.deepEqual(files.sort(), rules);
-  assert.deepEqual(badFiles.map(([rule]) => rule).sort(), rules);
+  assert.deepEqual([...badFiles, ...adviceFiles].map(([rule]) => rule).sort(), rules);
 });
 
 test('every lint rule states its risk and fix in the style of an error message', () => {
-  for (const one of lintRules) {
+  for (const one of [...lintRules, ...adviceRules]) {
     for (const text of [one.risk, one.fix]) assert.match(text, /^[a-zE].{20,}[^.]$/, one.rule);
   }
 });
@@ -75,8 +136,7 @@ test('every lint rule states its risk and fix in the style of an error message',
 test('lintEnvoyConfig finds nothing in the samples', () => {
   const names = readdirSync(folder('samples'));
   assert.ok(names.length >= 2);
-  for (const name of names)
-    assert.deepEqual(lintEnvoyConfig(read(`samples/${name}`)).findings, [], name);
+  for (const name of names) assertReport(read(`samples/${name}`), []);
 });
 
 test('lintEnvoyConfig finds nothing in a generated bootstrap as YAML, JSON or camel case JSON', () => {
@@ -94,11 +154,11 @@ test('lintEnvoyConfig finds nothing in a generated bootstrap as YAML, JSON or ca
 });
 
 test('lintEnvoyConfig reports the right line in camel case JSON', () => {
-  const bad = JSON.stringify(parse(read('testdata/node-in-every-message.yaml')), null, 2);
+  const bad = JSON.stringify(parse(read('testdata/sds-api-type-wrong.yaml')), null, 2);
   const text = camelCased(bad);
   const at = text.split('\n').findIndex((line) => line.includes('"apiConfigSource"')) + 1;
   const [first] = lintEnvoyConfig(text).findings;
-  assert.deepEqual([first?.rule, first?.line], ['node-in-every-message', at]);
+  assert.deepEqual([first?.rule, first?.line], ['sds-api-type-wrong', at]);
 });
 
 test('lintEnvoyConfig reports a socket that differs from the given agent socket', () => {
@@ -169,6 +229,12 @@ for (const [name, text, expected] of [
   ],
   ['of Compose', 'services:\n  web: {}\n', /^line 1: unknown key "services"/],
   ['of Kubernetes', 'apiVersion: v1\nkind: Pod\n', /unknown key "apiVersion"/],
+  [
+    'of a ConfigMap',
+    'apiVersion: v1\nkind: ConfigMap\ndata: { app.json: a, envoy.yaml: b }\n',
+    /^line 1: this is a Kubernetes ConfigMap: pipe in .*'\{\.data\.envoy\\\.yaml\}' \| sigil-agent envoy lint -$/,
+  ],
+  ['of an empty ConfigMap', 'kind: ConfigMap\n', /ConfigMap: pipe in .*\{\.data\.KEY\}/],
   ['that is empty', '{}', /^line 1: an Envoy bootstrap must have a map static_resources or/],
   ['with a node alone', 'node: { id: a, cluster: b }', /must have a map static_resources/],
   [
@@ -287,6 +353,7 @@ test('lintEnvoyConfig warns of a plaintext socket in any spelling', () => {
 
 test('lintEnvoyConfig warns of a cluster that falls back to plaintext', () => {
   const transport_socket = socketOf(parse(federation) as Bootstrap);
+  transport_socket.typed_config['max_session_keys'] = 0;
   const withCluster = (match?: object, rest?: object) => {
     const cluster = {
       name: 'db',

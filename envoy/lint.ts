@@ -1,5 +1,6 @@
 import { checkIsEnvoyConfig } from './config-kind.ts';
 import { parseConfigTree, type ConfigNode } from './config-tree.ts';
+import { adviceRules } from './lint-advice-rules.ts';
 import { warnOfBlindSpots, warnOfDoubts } from './lint-blind-spots.ts';
 import { readEnvoyConfig } from './lint-model.ts';
 import type { Finding, LintOptions, Rule } from './lint-rule.ts';
@@ -31,7 +32,9 @@ export function lintEnvoyConfig(text: string, options: LintOptions = {}): LintRe
     warnOfBlindSpots(context, warn);
     warnOfDoubts(context, warn);
   }
-  if (config.contexts.length === 0) warn(root, 'found no TLS context that uses the agent');
+  if (config.contexts.length === 0 && !config.usesToken)
+    warn(root, 'found no TLS context that uses the agent');
+  for (const rule of adviceRules) warnings.push(...adviceOf(rule, rule.find(config, options)));
   const findings = lintRules
     .toSorted((a, b) => a.rule.localeCompare(b.rule))
     .flatMap((rule) =>
@@ -49,8 +52,17 @@ export function lintEnvoyConfig(text: string, options: LintOptions = {}): LintRe
   };
 }
 
-/** Every rule, for the documentation and the tests. */
+/** The rules whose findings mean that an Envoy is unsafe or broken. */
 export const lintRules: readonly Rule[] = [...validationRules, ...nameRules, ...transportRules];
+
+/** Returns one warning for each file, at the first of its nodes. */
+function adviceOf({ rule, risk, fix }: Rule, nodes: Iterable<ConfigNode>): Warning[] {
+  const places = distinctInOrder([...nodes].map((node) => node.place));
+  return [...Map.groupBy(places, ({ file }) => file).values()].flatMap(([first, ...others]) => {
+    const count = others.length === 0 ? '' : ` (${others.length + 1} places)`;
+    return first === undefined ? [] : { ...first, message: `${rule}${count}: ${risk}; ${fix}` };
+  });
+}
 
 function distinctInOrder<T extends ConfigNode['place']>(rows: readonly T[]): T[] {
   const distinct = new Map(rows.map((row) => [JSON.stringify(row), row]));

@@ -28,6 +28,8 @@ static_resources:
             typed_config:
               '@type': type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.DownstreamTlsContext
               require_client_certificate: true
+              disable_stateless_session_resumption: true # a resumed session is not verified again
+              disable_stateful_session_resumption: true
               common_tls_context:
                 tls_certificate_sds_secret_configs:
                   - name: spiffe://example.org/orders # by its ID: right even when more entries match

@@ -123,12 +123,12 @@ test('the linter finds nothing in the config dump of a running Envoy', async () 
   for (const { admin } of [pair.web, pair.orders]) {
     const dump = await admin.configDump();
     assert.match(dump, /match_typed_subject_alt_names/);
-    assert.deepEqual(lintEnvoyConfig(dump, { socketPath: agent.socketPath }).findings, []);
-    const broken = dump.replaceAll('"set_node_on_first_message_only": true', '"x": true');
-    assert.notDeepEqual(lintEnvoyConfig(broken).findings, []);
+    const { findings, warnings } = lintEnvoyConfig(dump, { socketPath: agent.socketPath });
+    assert.deepEqual([...findings, ...warnings], []);
+    const broken = dump.replaceAll('"san_type": "URI"', '"san_type": "DNS"');
     assert.deepEqual(
       [...new Set(lintEnvoyConfig(broken).findings.map((one) => one.rule))],
-      ['node-in-every-message'],
+      ['san-matcher-not-uri'],
     );
   }
 });

@@ -53,6 +53,7 @@ interface Change {
   readonly plainRoots?: boolean;
   readonly upstream?: boolean;
   readonly inFiles?: boolean;
+  readonly nodeByFlags?: boolean;
   readonly bundle?: string;
   /** Sets the cluster's auto_san_validation, which only the HTTP router applies. */
   readonly byHost?: boolean;
@@ -185,11 +186,37 @@ for (const [name, change, warning] of [
     { plainRoots: true, upstream: true, byHost: true },
     /DNS name/,
   ],
+  ['a Node in every message', { api: { set_node_on_first_message_only: false } }, /^node-in-every/],
+  [
+    "Envoy's second gRPC client",
+    {
+      api: {
+        grpc_services: [
+          { google_grpc: { target_uri: `unix://${agent.socketPath}`, stat_prefix: 'sds' } },
+        ],
+      },
+    },
+    /^google-grpc/,
+  ],
+  ['a node that only flags name', { nodeByFlags: true }, /^node-identity-missing/],
 ] as const) {
   test(`envoy lint only warns of ${name}, which admits only the right peer`, async () => {
     const { admitted, rules, warnings, failure } = await judge(change, 0);
     assert.deepEqual([failure, admitted, rules], [undefined, ['right'], []]);
-    assert.match(warnings[0]?.message ?? '', warning);
+    assert.ok(warnings.some(({ message }) => warning.test(message)));
+  });
+}
+
+const noTickets = { disable_stateless_session_resumption: true };
+for (const [name, tls, isExpected] of [
+  ["Envoy's defaults", {}, true],
+  ['only tickets turned off', noTickets, true],
+  ['both kinds turned off', { ...noTickets, disable_stateful_session_resumption: true }, false],
+] as const) {
+  test(`envoy lint agrees with Envoy about session resumption with ${name}`, async () => {
+    const { resumes, warnings, rules } = await judge({ tls }, 0);
+    const warns = warnings.some(({ message }) => message.startsWith('session-resumption'));
+    assert.deepEqual([resumes, warns, rules], [isExpected, isExpected, []]);
   });
 }
 
@@ -209,6 +236,7 @@ async function judge(change: Change, seed: number) {
   const text = respell(bootstrapOf(change, port, peerPort), seed);
   const { findings, warnings } = lintEnvoyConfig(text, { socketPath: agent.socketPath, readFile });
   const flags = ['-c', write('envoy.yaml', text), '--disable-hot-restart', '--concurrency', '1'];
+  if (change.nodeByFlags) flags.push('--service-node', 'web', '--service-cluster', 'web');
   const envoy = workspace.start('envoy', [envoyBinary(), ...flags]);
   const admits = (peer: object) =>
     change.upstream
@@ -220,9 +248,24 @@ async function judge(change: Change, seed: number) {
   );
   const admitted: string[] = [];
   for (const [name, peer] of Object.entries(peers)) if (await admits(peer)) admitted.push(name);
+  const resumes = !change.upstream && !envoy.exit && (await resumesSession(port));
   const failure = envoy.exit ? envoy.output.slice(-600) : undefined;
   await envoy.stop('SIGKILL');
-  return { admitted, failure, warnings, rules: [...new Set(findings.map(({ rule }) => rule))] };
+  const rules = [...new Set(findings.map(({ rule }) => rule))];
+  return { admitted, resumes, failure, warnings, rules };
+}
+
+/** Returns true if a client gets in without its certificate, by the session of an earlier connection. */
+async function resumesSession(port: number): Promise<boolean> {
+  const target = { host: '127.0.0.1', port, rejectUnauthorized: false };
+  for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
+    const sessions: Buffer[] = [];
+    const first = connect({ ...target, ...peers.right, maxVersion });
+    await echoes(first.on('session', (session: Buffer) => sessions.push(session)));
+    const [session] = sessions;
+    if (session && (await echoes(connect({ ...target, session, maxVersion })))) return true;
+  }
+  return false;
 }
 
 async function reaches(port: number, peerPort: number, peer: object): Promise<boolean> {
@@ -298,8 +341,7 @@ function bootstrapOf(change: Change, port: number, peerPort: number) {
     ...http({ explicit_http_config: { http2_protocol_options: {} } }),
   };
   const node = {
-    id: 'web',
-    cluster: 'web',
+    ...(!change.nodeByFlags && { id: 'web', cluster: 'web' }),
     metadata: { disable_spiffe_cert_validation: change.plainRoots },
   };
   if (!change.inFiles)
