@@ -37,6 +37,29 @@ def connect(host, port, timeout="60"):
     return "connected"
 
 
+def receive_once(port):
+    """Accepts one connection, stops listening, and returns what that connection carried."""
+    with socket.create_server(("::", int(port)), family=socket.AF_INET6, dualstack_ipv6=True) as listener:
+        say("listening")
+        connection = listener.accept()[0]
+    return connection.makefile().read()
+
+
+def send_each(host, port, *words):
+    """Sends each word on a connection of its own and reads nothing, as `socat -u` with `retry` does."""
+    for word in words:
+        while True:
+            try:
+                with socket.create_connection((host, int(port)), 60) as connection:
+                    connection.sendall(word.encode())
+                break
+            except ConnectionRefusedError:
+                say("refused")
+                sys.stdin.readline()
+        time.sleep(0.3)
+    return "sent"
+
+
 def ask(connection):
     connection.sendall(b"hello")
     return connection.recv(99).decode() or "closed"
@@ -46,6 +69,11 @@ def crowd(host, port, count):
     """Starts many calls at once, and returns their distinct answers."""
     with ThreadPoolExecutor(int(count)) as pool:
         return ",".join(set(pool.map(lambda _: ask(socket.create_connection((host, int(port)), 60)), range(int(count)))))
+
+
+def in_turn(host, port, count):
+    """Makes calls one after another, and returns their distinct answers."""
+    return ",".join({ask(socket.create_connection((host, int(port)), 60)) for _ in range(int(count))})
 
 
 def fast_open(host, port):

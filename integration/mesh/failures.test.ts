@@ -82,6 +82,35 @@ test('a wait loop ends only when the server listens, and a check fails after it 
   assert.equal(isOpen(), false);
 });
 
+for (const mode of ['none', 'strict'] as const)
+  test(`a one-way sender is refused between two listeners of a receiver ${mode === 'none' ? 'without' : 'with'} a sidecar, and loses nothing`, async () => {
+    const pod = await addPod(mode);
+    const listen = async (port: number) => {
+      const receiver = start(pod, 'receive_once', port);
+      assert.equal(await receiver.next(), 'listening');
+      return receiver;
+    };
+    const calls = families.map(async (family, index) => {
+      const port = 7000 + index;
+      const first = await listen(port);
+      const sender = start(web, 'send_each', pod[family], port, 'one', 'two');
+      assert.deepEqual([await first.next(), await sender.next()], ['one', 'refused']);
+      const second = await listen(port);
+      sender.proceed();
+      assert.deepEqual([await second.next(), await sender.next()], ['two', 'sent']);
+    });
+    await Promise.all(calls);
+  });
+
+test('a destination in steady use is no longer checked', async () => {
+  const { pod } = await addServer('none');
+  filterAt(pod, 'tcp flags == syn counter');
+  assert.equal(await run(web, 'in_turn', pod.address, 7000, 40), 'hello');
+  const table = `at_${pod.address.replaceAll('.', '_')}`;
+  // Each check is one more SYN than the 40 of the calls.
+  shell(`nft list table inet ${table} | grep -E 'packets 4[4-9] '`);
+});
+
 test('the server accepts exactly the calls that start at once, and keeps no half-open socket', async () => {
   const { pod, server } = await addServer('strict');
   for (const family of families)
