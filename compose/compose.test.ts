@@ -26,7 +26,8 @@ for (const [name, options] of Object.entries(sidecars)) {
   test(`the bootstrap of the ${name} is what the generator makes, and the linter likes it`, () => {
     const text = read(`envoy/${name}.yaml`);
     assert.equal(text, bootstrapOf(options), 'run scripts/generate/compose-sidecars.ts');
-    assert.deepEqual(lintEnvoyConfig(text).findings, []);
+    const { findings, warnings } = lintEnvoyConfig(text);
+    assert.deepEqual([...findings, ...warnings], []);
   });
 
   test(`the label of the ${name}'s sidecar is what its entry asks for`, () => {

@@ -53,7 +53,8 @@ for (const name of ['web', 'orders']) {
     const options = JSON.parse(read(`example/${name}.sidecar.json`)) as BootstrapInput;
     const remedy = `sigil-agent envoy bootstrap -options ${name}.sidecar.json > ${name}.envoy.yaml`;
     assert.ok(bootstrap === renderBootstrap(options), `out of date: ${remedy}`);
-    assert.deepEqual(lintEnvoyConfig(bootstrap).findings, []);
+    const { findings, warnings } = lintEnvoyConfig(bootstrap);
+    assert.deepEqual([...findings, ...warnings], []);
   });
 }
 

@@ -52,6 +52,18 @@ const accepted: readonly (readonly [name: string, options: BootstrapInput])[] = 
       ],
     },
   ],
+  ['only an outside API', { node_id: 'a', apis: [{ name: 'b', port: 9001, host: 'b.test' }] }],
+  ['an application by name', { ...minimal, inbound: [{ ...only, app_address: 'localhost' }] }],
+  [
+    'a name that extends another',
+    {
+      node_id: 'a',
+      upstreams: [
+        { ...upstream, name: 'db' },
+        { ...upstream, name: 'db_grpc', port: 9001 },
+      ],
+    },
+  ],
   ['both directions', { ...minimal, upstreams: [upstream] }],
   [
     'no maximum connection duration',
@@ -90,7 +102,8 @@ test("every generated bootstrap passes a real Envoy's validation and the linter"
   for (const [name, options] of accepted) {
     await t.test(name, async () => {
       const text = renderBootstrap(options);
-      assert.deepEqual(lintEnvoyConfig(text).findings, []);
+      const { findings, warnings } = lintEnvoyConfig(text);
+      assert.deepEqual([...findings, ...warnings], []);
       const path = join(folder, 'bootstrap.yaml');
       writeFileSync(path, text);
       await validate(envoy, path);
@@ -123,9 +136,10 @@ test('a real Envoy accepts every key in bootstrapKeys and rejects an unknown one
 
 test('renderBootstrap uses combined validation with SAN matchers and requires client certificates', () => {
   const text = renderBootstrap({ ...minimal, upstreams: [upstream] });
-  assert.equal(text.match(/combined_validation_context/g)?.length, 2);
-  assert.equal(text.match(/match_typed_subject_alt_names/g)?.length, 2);
-  assert.equal(text.match(/set_node_on_first_message_only: true/g)?.length, 4);
+  // The listener, the upstream's cluster, and its twin for gRPC.
+  assert.equal(text.match(/combined_validation_context/g)?.length, 3);
+  assert.equal(text.match(/match_typed_subject_alt_names/g)?.length, 3);
+  assert.equal(text.match(/set_node_on_first_message_only: true/g)?.length, 6);
   assert.equal(text.match(/require_client_certificate: true/g)?.length, 1);
 });
 

@@ -7,13 +7,9 @@ import type {
   Admin,
   Bootstrap,
   Cluster,
-  ClusterLoadAssignment,
-  Duration,
-  Endpoint,
-  HttpProtocolOptions,
+  LayeredRuntime,
   Listener,
   OverloadManager,
-  UpstreamsHttpHttpProtocolOptions,
 } from '../proto/gen/envoy-config.js';
 import {
   parseBootstrapOptions,
@@ -22,11 +18,14 @@ import {
   type InboundOptions,
   type UpstreamOptions,
 } from './bootstrap-options.ts';
-import { httpFilters, inboundRoute, tcpFilters, upstreamRoute } from './filters.ts';
-import { internalListeners, limits } from './http-options.ts';
+import { applicationCluster, httpClusters, sdsCluster, upstreamCluster } from './clusters.ts';
+import { inboundFilter, lifetimeOf, upstreamFilter } from './filters.ts';
+import { internalListeners } from './http-options.ts';
+import { socketAddress, typedConfig } from './messages.ts';
 import { outsideApiParts } from './outside-api.ts';
-import { downstreamTls, tokenOrigin, upstreamTls } from './tls-contexts.ts';
-import { durationOf, socketAddress, typedConfig } from './messages.ts';
+import { upstreamIdleTimeout } from './prompt-close.ts';
+import { downstreamTls, tokenOrigin } from './tls-contexts.ts';
+import { maxResponseHeadersKb } from './transparent-http.ts';
 
 /**
  * Renders a complete Envoy bootstrap (YAML) for a sidecar. It gets its identity from the agent's
@@ -62,12 +61,13 @@ export function buildBootstrap(options: BootstrapOptions, buildInbound = inbound
     node: { id: options.node_id, cluster: options.node_cluster },
     admin: options.admin_port === 0 ? undefined : admin,
     overload_manager: connectionLimit(options.max_connections),
+    layered_runtime: runtime,
     bootstrap_extensions: apis.length > 0 ? [internalListeners] : undefined,
     static_resources: {
       // Envoy requires the SDS cluster to precede the static clusters that use it.
       clusters: [
         sdsCluster(options),
-        ...parts.map((part) => part.cluster),
+        ...parts.flatMap((part) => part.clusters),
         ...apis.flatMap((api) => api.clusters),
       ],
       listeners: [...parts.map((part) => part.listener), ...apis.flatMap((api) => api.listeners)],
@@ -85,6 +85,23 @@ const readOnlyPages = [
   '/stats',
 ];
 
+/**
+ * Envoy 1.28 lacks the field for this limit. It ignores a runtime key that it does not know, and
+ * does so silently if the value is a string.
+ */
+const runtime: LayeredRuntime = {
+  layers: [
+    {
+      name: 'sigil',
+      static_layer: {
+        'envoy.reloadable_features.max_response_headers_size_kb': String(maxResponseHeadersKb),
+      },
+    },
+    // Envoy adds this layer by itself only if there is no other.
+    { name: 'admin', admin_layer: {} },
+  ],
+};
+
 /** Limits connections. Otherwise Envoy accepts them until it runs out of descriptors. */
 function connectionLimit(connections: number): OverloadManager {
   const type =
@@ -99,115 +116,40 @@ function connectionLimit(connections: number): OverloadManager {
   };
 }
 
-/** A listener, and the cluster that it forwards to. */
+/** A listener, and the clusters that it forwards to. */
 export interface Parts {
   readonly listener: Listener & { readonly name: string };
-  readonly cluster: Cluster & { readonly name: string };
-}
-
-function sdsCluster(options: BootstrapOptions): Cluster {
-  const endpoint: Endpoint = { address: { pipe: { path: options.socket_path } } };
-  return {
-    name: options.sds_cluster,
-    type: 'STATIC',
-    connect_timeout: '1s',
-    ...http2Options({
-      explicit_http_config: {
-        http2_protocol_options: { connection_keepalive: { interval: '30s', timeout: '5s' } },
-      },
-    }),
-    load_assignment: loadAssignment(options.sds_cluster, endpoint),
-  };
+  readonly clusters: readonly Cluster[];
 }
 
 /** Returns an mTLS listener that forwards every verified peer to the application. */
 export function inboundParts(options: BootstrapOptions, inbound: InboundOptions): Parts {
   const name = inbound.name ?? `inbound_${inbound.port}`;
-  const cluster = `${name}_app`;
-  const endpoint: Endpoint = { address: socketAddress(inbound.app_address, inbound.app_port) };
-  const filters =
-    inbound.protocol === 'http'
-      ? httpFilters({
-          name,
-          route: inboundRoute(cluster),
-          forwardPeerId: true,
-          ...lifetime(inbound),
-        })
-      : tcpFilters({ name, cluster, ...lifetime(inbound) });
+  const cluster = applicationCluster(inbound, name);
+  const filters = [inboundFilter(inbound, name, cluster.name)];
   return {
     listener: {
       name,
       address: socketAddress(inbound.address, inbound.port),
       filter_chains: [{ transport_socket: downstreamTls(options, inbound.allow), filters }],
     },
-    cluster: {
-      name: cluster,
-      ...discovery(inbound.app_address),
-      connect_timeout: '1s',
-      ...(inbound.protocol === 'http' && limits),
-      load_assignment: loadAssignment(cluster, endpoint),
-    },
+    clusters: inbound.protocol === 'tcp' ? [cluster] : httpClusters(cluster),
   };
 }
 
 function upstreamParts(options: BootstrapOptions, upstream: UpstreamOptions): Parts {
   const name = upstream.name ?? `upstream_${upstream.port}`;
-  const endpoint: Endpoint = { address: socketAddress(upstream.host, upstream.remote_port) };
-  const route = upstreamRoute(name, upstream.peer_id_header);
-  const filters =
-    upstream.protocol === 'http'
-      ? httpFilters({ name, route, forwardPeerId: false })
-      : tcpFilters({ name, cluster: name, ...lifetime(upstream) });
-  return {
-    listener: {
-      name,
-      address: socketAddress(upstream.address, upstream.port),
-      filter_chains: [{ filters }],
-    },
-    cluster: {
-      name,
-      ...discovery(upstream.host),
-      connect_timeout: '5s',
-      ...(upstream.protocol === 'http' && { ...limits, ...connectionLimits(upstream) }),
-      transport_socket: upstreamTls(options, upstream.expect, upstream.sni),
-      load_assignment: loadAssignment(name, endpoint),
-    },
-  };
-}
-
-function connectionLimits(upstream: UpstreamOptions): Omit<Cluster, 'name'> {
-  const own: HttpProtocolOptions = {
+  const cluster = upstreamCluster(options, upstream, name);
+  const listener = {
+    name,
+    address: socketAddress(upstream.address, upstream.port),
+    filter_chains: [{ filters: [upstreamFilter(upstream, name)] }],
+  } satisfies Listener;
+  if (upstream.protocol === 'tcp') return { listener, clusters: [cluster] };
+  const clusters = httpClusters(cluster, {
+    idle_timeout: upstreamIdleTimeout,
     max_requests_per_connection: upstream.max_requests_per_connection,
-    ...lifetime(upstream),
-  };
-  if (Object.values(own).every((limit) => limit === undefined)) return {};
-  return http2Options({
-    common_http_protocol_options: own,
-    explicit_http_config: { http_protocol_options: {} },
+    max_connection_duration: lifetimeOf(upstream),
   });
-}
-
-function lifetime(part: { readonly max_connection_duration_ms: number }): {
-  max_connection_duration?: Duration;
-} {
-  if (part.max_connection_duration_ms === 0) return {};
-  return { max_connection_duration: durationOf(part.max_connection_duration_ms) };
-}
-
-function http2Options(options: UpstreamsHttpHttpProtocolOptions): Cluster {
-  const type = 'envoy.extensions.upstreams.http.v3.HttpProtocolOptions';
-  return {
-    typed_extension_protocol_options: {
-      [type]: typedConfig(type, options),
-    },
-  };
-}
-
-function discovery(host: string): Pick<Cluster, 'type'> {
-  const isAddress = /^[0-9.]+$/.test(host) || host.includes(':');
-  return isAddress ? { type: 'STATIC' } : { type: 'STRICT_DNS' };
-}
-
-function loadAssignment(cluster: string, endpoint: Endpoint): ClusterLoadAssignment {
-  return { cluster_name: cluster, endpoints: [{ lb_endpoints: [{ endpoint }] }] };
+  return { listener, clusters };
 }

@@ -1,91 +1,128 @@
-import type { Duration, Filter, HttpConnectionManager, Route } from '../proto/gen/envoy-config.js';
-import { managerSettings, routeSettings } from './http-options.ts';
-import { typedConfig } from './messages.ts';
+/** Builds the network filters of a generated sidecar's listeners. */
+import type {
+  Duration,
+  Filter,
+  HttpConnectionManager,
+  Route,
+  RouteMatch,
+  TcpProxy,
+} from '../proto/gen/envoy-config.js';
+import type { InboundOptions, UpstreamOptions } from './bootstrap-options.ts';
+import { grpcClusterName } from './clusters.ts';
+import { routeSettings } from './http-options.ts';
+import { durationOf, extension } from './messages.ts';
+import { drainAfter, promptCloseFilter } from './prompt-close.ts';
+import { transparentSettings } from './transparent-http.ts';
 
-interface HttpFilters {
-  readonly name: string;
-  readonly route: Route;
-  /**
-   * Passes the caller's identity to the application in `x-forwarded-client-cert`, replacing any
-   * value that the caller sent.
-   */
-  readonly forwardPeerId: boolean;
-  readonly max_connection_duration?: Duration;
-}
+export const peerIdHeader = 'x-forwarded-client-cert';
 
-/** The fields of an HTTP connection manager that set `x-forwarded-client-cert`. */
+/** The fields of a connection manager that set `peerIdHeader`, and replace any that the caller sent. */
 export const peerIdForwarding: HttpConnectionManager = {
   forward_client_cert_details: 'SANITIZE_SET',
   set_current_client_cert_details: { uri: true },
 };
 
-/** Returns the network filters of an HTTP listener. */
-export function httpFilters(options: HttpFilters): Filter[] {
-  const peer = options.forwardPeerId ? peerIdForwarding : {};
-  const lifetime: HttpConnectionManager =
-    options.max_connection_duration === undefined
-      ? {}
-      : {
-          common_http_protocol_options: {
-            max_connection_duration: options.max_connection_duration,
-          },
-        };
-  const manager: HttpConnectionManager = {
-    stat_prefix: options.name,
-    ...managerSettings,
-    ...peer,
-    ...lifetime,
-    http_filters: [
-      {
-        name: 'envoy.filters.http.router',
-        typed_config: typedConfig('envoy.extensions.filters.http.router.v3.Router'),
-      },
+/** Returns the filter of an mTLS listener, which forwards to the application's `cluster`. */
+export function inboundFilter(inbound: InboundOptions, name: string, cluster: string): Filter {
+  if (inbound.protocol === 'tcp') return tcpProxy(inbound, { stat_prefix: name, cluster });
+  return manager(routesTo(cluster), {
+    stat_prefix: name,
+    // Only this idle timeout ends the connection of a peer that has vanished.
+    ...transparentSettings({ idle_timeout: '3600s', max_connection_duration: lifetimeOf(inbound) }),
+    ...drainAfter(inbound.max_connection_duration_ms),
+    ...peerIdForwarding,
+    http_filters: [removePeerIdTrailer, promptCloseFilter, router],
+  });
+}
+
+/** Returns the filter of a local listener, which forwards to the cluster of the same name. */
+export function upstreamFilter(upstream: UpstreamOptions, name: string): Filter {
+  if (upstream.protocol === 'tcp') {
+    // Each attempt takes the next address of the host.
+    const max_connect_attempts = routeSettings.retry_policy?.num_retries;
+    return tcpProxy(upstream, { stat_prefix: name, cluster: name, max_connect_attempts });
+  }
+  const settings = transparentSettings({});
+  const routes = [withoutTlsOffer(name), ...routesTo(name)];
+  return manager(
+    routes.map((route) => withPeerId(route, upstream.peer_id_header)),
+    {
+      stat_prefix: name,
+      ...settings,
+      upgrade_configs: [...(settings.upgrade_configs ?? []), { upgrade_type: tlsOffer }],
+      http_filters: [promptCloseFilter, router],
+    },
+  );
+}
+
+/** Returns the longest duration of a connection, or undefined if there is no limit. */
+export function lifetimeOf(part: InboundOptions | UpstreamOptions): Duration | undefined {
+  const maxMs = part.max_connection_duration_ms;
+  return maxMs === 0 ? undefined : durationOf(maxMs);
+}
+
+function tcpProxy(part: InboundOptions | UpstreamOptions, fields: TcpProxy): Filter {
+  return extension('filters.network.tcp_proxy', 'TcpProxy', {
+    ...fields,
+    max_downstream_connection_duration: lifetimeOf(part),
+  });
+}
+
+function manager(routes: readonly Route[], fields: HttpConnectionManager): Filter {
+  return extension('filters.network.http_connection_manager', 'HttpConnectionManager', {
+    ...fields,
+    route_config: { virtual_hosts: [{ name: 'all', domains: ['*'], routes }] },
+  });
+}
+
+const router = extension('filters.http.router', 'Router');
+
+/** Some servers merge trailers into the headers. Envoy 1.28 can change trailers only by a script. */
+const removePeerIdTrailer = extension('filters.http.lua', 'Lua', {
+  default_source_code: {
+    inline_string: `function envoy_on_request(request)
+  local trailers = request:trailers()
+  if trailers then trailers:remove('${peerIdHeader}') end
+end`,
+  },
+});
+
+function routeTo(cluster: string, match: RouteMatch = {}): Route {
+  return { match: { prefix: '/', ...match }, route: { cluster, ...routeSettings } };
+}
+
+/** gRPC needs HTTP/2 up to the application. Other requests become HTTP/1.1, which may be all that it speaks. */
+function routesTo(cluster: string): Route[] {
+  return [routeTo(grpcClusterName(cluster), { grpc: {} }), routeTo(cluster)];
+}
+
+/** Apache HttpClient offers this upgrade with each request that has no body. */
+const tlsOffer = 'TLS/1.2';
+
+/**
+ * Passes such a request on as an ordinary one, because `ignore_http_11_upgrade` needs Envoy 1.34.
+ * Envoy forwards whatever follows the request unread. So an inbound listener must not do this: a
+ * caller could append a request with a forged `peerIdHeader`.
+ */
+function withoutTlsOffer(cluster: string): Route {
+  const headers = [{ name: 'upgrade', string_match: { exact: tlsOffer, ignore_case: true } }];
+  return {
+    ...routeTo(cluster, { headers }),
+    request_headers_to_remove: ['upgrade', 'connection'],
+    // Otherwise the server would wait for a chunked body.
+    request_headers_to_add: [
+      { header: { key: 'content-length', value: '0' }, append_action: 'ADD_IF_ABSENT' },
     ],
-    route_config: {
-      virtual_hosts: [{ name: 'all', domains: ['*'], routes: [options.route] }],
-    },
   };
-  const type = 'envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager';
-  return [
-    {
-      name: 'envoy.filters.network.http_connection_manager',
-      typed_config: typedConfig(type, manager),
-    },
-  ];
 }
 
-interface TcpFilters {
-  readonly name: string;
-  readonly cluster: string;
-  readonly max_connection_duration?: Duration;
-}
-
-/** Returns the network filters of a TCP proxy listener. */
-export function tcpFilters(options: TcpFilters): Filter[] {
-  return [
-    {
-      name: 'envoy.filters.network.tcp_proxy',
-      typed_config: typedConfig('envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy', {
-        stat_prefix: options.name,
-        cluster: options.cluster,
-        max_downstream_connection_duration: options.max_connection_duration,
-      }),
-    },
-  ];
-}
-
-export function inboundRoute(cluster: string): Route {
-  return { match: { prefix: '/' }, route: { cluster, ...routeSettings } };
-}
-
-export function upstreamRoute(cluster: string, peerIdHeader: string | undefined): Route {
-  const route = inboundRoute(cluster);
-  if (peerIdHeader === undefined) return route;
+function withPeerId(route: Route, header: string | undefined): Route {
+  if (header === undefined) return route;
   return {
     ...route,
     response_headers_to_add: [
       {
-        header: { key: peerIdHeader, value: '%UPSTREAM_PEER_URI_SAN%' },
+        header: { key: header, value: '%UPSTREAM_PEER_URI_SAN%' },
         append_action: 'OVERWRITE_IF_EXISTS_OR_ADD',
       },
     ],

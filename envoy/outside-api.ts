@@ -27,10 +27,12 @@ import {
   retrySafe,
   routeSettings,
 } from './http-options.ts';
-import { extension, socketAddress, typedConfig } from './messages.ts';
+import { extension, socketAddress } from './messages.ts';
 import { linksFilter, linksSettings } from './outside-api-links.ts';
 import type { OutsideApi } from './outside-api-options.ts';
 import { tokenCheckRoute, tunnelTo } from './outside-api-tunnel.ts';
+import { promptCloseFilter } from './prompt-close.ts';
+import { httpOptions } from './transparent-http.ts';
 
 /** How long Envoy's start waits for a token. A pod must start without one. */
 export const tokenFetchTimeoutMs = 5_000;
@@ -102,9 +104,7 @@ function manager(api: OutsideApi, name: string, { spiffeId, sds }: TokenOrigin):
     ...managerSettings,
     http_protocol_options: http1FromClients,
     generate_request_id: false,
-    server_header_transformation: 'PASS_THROUGH',
     scheme_header_transformation: { match_upstream: true },
-    upgrade_configs: [{ upgrade_type: 'websocket' }],
     route_config: {
       // Some gateways route by these.
       request_headers_to_remove: ['x-forwarded-proto', 'x-forwarded-host', 'forwarded'],
@@ -125,6 +125,7 @@ function manager(api: OutsideApi, name: string, { spiffeId, sds }: TokenOrigin):
         credential,
       }),
       ...(api.rewrite_links ? [linksFilter] : []),
+      promptCloseFilter,
       extension('filters.http.router', 'Router', { suppress_envoy_headers: true }),
     ],
     // It applies only to Envoy's own answers, and not to a 401 of the API.
@@ -182,7 +183,6 @@ function cluster(
   name: string,
   protocol: UpstreamsHttpHttpProtocolOptions,
 ): Cluster {
-  const optionsType = 'envoy.extensions.upstreams.http.v3.HttpProtocolOptions';
   const endpoint: Endpoint = {
     address: { envoy_internal_address: { server_listener_name: tunnelName(api) } },
   };
@@ -192,7 +192,7 @@ function cluster(
     connect_timeout: '30s',
     ...limits,
     load_assignment: { cluster_name: name, endpoints: [{ lb_endpoints: [{ endpoint }] }] },
-    typed_extension_protocol_options: { [optionsType]: typedConfig(optionsType, protocol) },
+    ...httpOptions(protocol),
     transport_socket: extension('transport_sockets.tls', 'UpstreamTlsContext', {
       sni: host,
       common_tls_context: {

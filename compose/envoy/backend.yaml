@@ -13,6 +13,13 @@ overload_manager:
       typed_config:
         "@type": type.googleapis.com/envoy.extensions.resource_monitors.downstream_connections.v3.DownstreamConnectionsConfig
         max_active_downstream_connections: 50000
+layered_runtime:
+  layers:
+    - name: sigil
+      static_layer:
+        envoy.reloadable_features.max_response_headers_size_kb: "1024"
+    - name: admin
+      admin_layer: {}
 static_resources:
   clusters:
     - name: sigil_agent
@@ -37,13 +44,6 @@ static_resources:
     - name: inbound_8443_app
       type: STATIC
       connect_timeout: 1s
-      per_connection_buffer_limit_bytes: 131072
-      circuit_breakers:
-        thresholds:
-          - max_connections: 2147483647
-            max_pending_requests: 2147483647
-            max_requests: 2147483647
-            max_retries: 2147483647
       load_assignment:
         cluster_name: inbound_8443_app
         endpoints:
@@ -53,6 +53,66 @@ static_resources:
                     socket_address:
                       address: 127.0.0.1
                       port_value: 8080
+      per_connection_buffer_limit_bytes: 131072
+      circuit_breakers:
+        thresholds:
+          - max_connections: 2147483647
+            max_pending_requests: 2147483647
+            max_requests: 2147483647
+            max_retries: 2147483647
+      typed_extension_protocol_options:
+        envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
+          "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
+          common_http_protocol_options:
+            max_headers_count: 1000
+          explicit_http_config:
+            http_protocol_options:
+              enable_trailers: true
+              allow_custom_methods: true
+              header_key_format:
+                stateful_formatter:
+                  name: envoy.http.header_formatters.preserve_case
+                  typed_config:
+                    "@type": type.googleapis.com/envoy.extensions.http.header_formatters.preserve_case.v3.PreserveCaseFormatterConfig
+                    forward_reason_phrase: true
+    - name: inbound_8443_app+grpc
+      type: STATIC
+      connect_timeout: 1s
+      load_assignment:
+        cluster_name: inbound_8443_app
+        endpoints:
+          - lb_endpoints:
+              - endpoint:
+                  address:
+                    socket_address:
+                      address: 127.0.0.1
+                      port_value: 8080
+      per_connection_buffer_limit_bytes: 131072
+      circuit_breakers:
+        thresholds:
+          - max_connections: 2147483647
+            max_pending_requests: 2147483647
+            max_requests: 2147483647
+            max_retries: 2147483647
+      typed_extension_protocol_options:
+        envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
+          "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
+          common_http_protocol_options:
+            max_headers_count: 1000
+          use_downstream_protocol_config:
+            http_protocol_options:
+              enable_trailers: true
+              allow_custom_methods: true
+              header_key_format:
+                stateful_formatter:
+                  name: envoy.http.header_formatters.preserve_case
+                  typed_config:
+                    "@type": type.googleapis.com/envoy.extensions.http.header_formatters.preserve_case.v3.PreserveCaseFormatterConfig
+                    forward_reason_phrase: true
+            http2_protocol_options:
+              initial_stream_window_size: 393216
+              initial_connection_window_size: 2147483647
+              max_concurrent_streams: 100
   listeners:
     - name: inbound_8443
       address:
@@ -117,19 +177,57 @@ static_resources:
                 stream_idle_timeout: 0s
                 max_request_headers_kb: 128
                 request_headers_timeout: 10s
+                delayed_close_timeout: 60s
+                common_http_protocol_options:
+                  idle_timeout: 3600s
+                  max_headers_count: 1000
+                  max_connection_duration: 600s
+                server_header_transformation: PASS_THROUGH
+                upgrade_configs:
+                  - upgrade_type: websocket
                 http_protocol_options:
+                  enable_trailers: true
+                  allow_custom_methods: true
+                  header_key_format:
+                    stateful_formatter:
+                      name: envoy.http.header_formatters.preserve_case
+                      typed_config:
+                        "@type": type.googleapis.com/envoy.extensions.http.header_formatters.preserve_case.v3.PreserveCaseFormatterConfig
+                        forward_reason_phrase: true
                   accept_http_10: true
                   default_host_for_http_10: localhost
                 http2_protocol_options:
                   initial_stream_window_size: 393216
                   initial_connection_window_size: 2147483647
                   max_concurrent_streams: 16384
+                proxy_100_continue: true
+                drain_timeout: 100s
                 forward_client_cert_details: SANITIZE_SET
                 set_current_client_cert_details:
                   uri: true
-                common_http_protocol_options:
-                  max_connection_duration: 600s
                 http_filters:
+                  - name: envoy.filters.http.lua
+                    typed_config:
+                      "@type": type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
+                      default_source_code:
+                        inline_string: |-
+                          function envoy_on_request(request)
+                            local trailers = request:trailers()
+                            if trailers then trailers:remove('x-forwarded-client-cert') end
+                          end
+                  - name: envoy.filters.http.lua
+                    typed_config:
+                      "@type": type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
+                      default_source_code:
+                        inline_string: |-
+                          function envoy_on_response(response)
+                            if response:streamInfo():protocol() == 'HTTP/2' then return end
+                            for _ in response:bodyChunks() do
+                              local info = response:streamInfo()
+                              if info.drainConnectionUponCompletion then info:drainConnectionUponCompletion() end
+                              return
+                            end
+                          end
                   - name: envoy.filters.http.router
                     typed_config:
                       "@type": type.googleapis.com/envoy.extensions.filters.http.router.v3.Router
@@ -139,6 +237,15 @@ static_resources:
                       domains:
                         - "*"
                       routes:
+                        - match:
+                            prefix: /
+                            grpc: {}
+                          route:
+                            cluster: inbound_8443_app+grpc
+                            timeout: 0s
+                            retry_policy:
+                              retry_on: connect-failure,refused-stream,reset-before-request
+                              num_retries: 10
                         - match:
                             prefix: /
                           route:

@@ -40,7 +40,7 @@ export function claimsOf(jwt = ''): Record<string, unknown> {
   return JSON.parse(Buffer.from(jwt.split('.')[1] ?? '', 'base64url').toString()) as never;
 }
 
-/** Starts the API. `/redirect` leads to another host, and `/stream` ends only after the next request. */
+/** Starts the API. `/redirect` leads to another host, `/stream` ends only after the next request, and `/bytes/N` has N bytes. */
 export async function startApi(pki: Pki) {
   const api = { port: 0, requests: 0 };
   let endStream = () => {};
@@ -49,6 +49,8 @@ export async function startApi(pki: Pki) {
     endStream();
     if (request.url === '/redirect')
       response.writeHead(302, { location: 'https://other.test/' }).end();
+    else if (request.url.startsWith('/bytes/'))
+      response.end(Buffer.alloc(Number(request.url.split('/')[2])));
     else if (request.url === '/stream') {
       response.write('first');
       endStream = () => ((endStream = () => {}), response.end('last'));

@@ -12,6 +12,13 @@ overload_manager:
       typed_config:
         "@type": type.googleapis.com/envoy.extensions.resource_monitors.downstream_connections.v3.DownstreamConnectionsConfig
         max_active_downstream_connections: 50000
+layered_runtime:
+  layers:
+    - name: sigil
+      static_layer:
+        envoy.reloadable_features.max_response_headers_size_kb: "1024"
+    - name: admin
+      admin_layer: {}
 static_resources:
   clusters:
     - name: sigil_agent
@@ -35,22 +42,8 @@ static_resources:
                       path: /run/spire/agent-sockets/spire-agent.sock
     - name: orders
       type: STRICT_DNS
+      dns_lookup_family: ALL
       connect_timeout: 5s
-      per_connection_buffer_limit_bytes: 131072
-      circuit_breakers:
-        thresholds:
-          - max_connections: 2147483647
-            max_pending_requests: 2147483647
-            max_requests: 2147483647
-            max_retries: 2147483647
-      typed_extension_protocol_options:
-        envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
-          "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
-          common_http_protocol_options:
-            max_requests_per_connection: 1
-            max_connection_duration: 3600s
-          explicit_http_config:
-            http_protocol_options: {}
       transport_socket:
         name: envoy.transport_sockets.tls
         typed_config:
@@ -107,6 +100,120 @@ static_resources:
                     socket_address:
                       address: orders.sigil-example.svc.cluster.local
                       port_value: 8443
+      per_connection_buffer_limit_bytes: 131072
+      circuit_breakers:
+        thresholds:
+          - max_connections: 2147483647
+            max_pending_requests: 2147483647
+            max_requests: 2147483647
+            max_retries: 2147483647
+      typed_extension_protocol_options:
+        envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
+          "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
+          common_http_protocol_options:
+            max_headers_count: 1000
+            idle_timeout: 90s
+            max_requests_per_connection: 1
+            max_connection_duration: 3600s
+          explicit_http_config:
+            http_protocol_options:
+              enable_trailers: true
+              allow_custom_methods: true
+              header_key_format:
+                stateful_formatter:
+                  name: envoy.http.header_formatters.preserve_case
+                  typed_config:
+                    "@type": type.googleapis.com/envoy.extensions.http.header_formatters.preserve_case.v3.PreserveCaseFormatterConfig
+                    forward_reason_phrase: true
+    - name: orders+grpc
+      type: STRICT_DNS
+      dns_lookup_family: ALL
+      connect_timeout: 5s
+      transport_socket:
+        name: envoy.transport_sockets.tls
+        typed_config:
+          "@type": type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext
+          max_session_keys: 0
+          common_tls_context:
+            tls_params:
+              tls_minimum_protocol_version: TLSv1_2
+              tls_maximum_protocol_version: TLSv1_3
+            tls_certificate_sds_secret_configs:
+              - name: default
+                sds_config:
+                  resource_api_version: V3
+                  initial_fetch_timeout: 0s
+                  api_config_source:
+                    api_type: GRPC
+                    transport_api_version: V3
+                    set_node_on_first_message_only: true
+                    grpc_services:
+                      - envoy_grpc:
+                          cluster_name: sigil_agent
+                          retry_policy:
+                            retry_back_off:
+                              base_interval: 0.2s
+                              max_interval: 2s
+            combined_validation_context:
+              default_validation_context:
+                match_typed_subject_alt_names:
+                  - san_type: URI
+                    matcher:
+                      exact: spiffe://example.org/ns/sigil-example/sa/orders
+              validation_context_sds_secret_config:
+                name: ROOTCA
+                sds_config:
+                  resource_api_version: V3
+                  initial_fetch_timeout: 0s
+                  api_config_source:
+                    api_type: GRPC
+                    transport_api_version: V3
+                    set_node_on_first_message_only: true
+                    grpc_services:
+                      - envoy_grpc:
+                          cluster_name: sigil_agent
+                          retry_policy:
+                            retry_back_off:
+                              base_interval: 0.2s
+                              max_interval: 2s
+      load_assignment:
+        cluster_name: orders
+        endpoints:
+          - lb_endpoints:
+              - endpoint:
+                  address:
+                    socket_address:
+                      address: orders.sigil-example.svc.cluster.local
+                      port_value: 8443
+      per_connection_buffer_limit_bytes: 131072
+      circuit_breakers:
+        thresholds:
+          - max_connections: 2147483647
+            max_pending_requests: 2147483647
+            max_requests: 2147483647
+            max_retries: 2147483647
+      typed_extension_protocol_options:
+        envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
+          "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
+          common_http_protocol_options:
+            max_headers_count: 1000
+            idle_timeout: 90s
+            max_requests_per_connection: 1
+            max_connection_duration: 3600s
+          use_downstream_protocol_config:
+            http_protocol_options:
+              enable_trailers: true
+              allow_custom_methods: true
+              header_key_format:
+                stateful_formatter:
+                  name: envoy.http.header_formatters.preserve_case
+                  typed_config:
+                    "@type": type.googleapis.com/envoy.extensions.http.header_formatters.preserve_case.v3.PreserveCaseFormatterConfig
+                    forward_reason_phrase: true
+            http2_protocol_options:
+              initial_stream_window_size: 393216
+              initial_connection_window_size: 2147483647
+              max_concurrent_streams: 100
   listeners:
     - name: orders
       address:
@@ -122,14 +229,44 @@ static_resources:
                 stream_idle_timeout: 0s
                 max_request_headers_kb: 128
                 request_headers_timeout: 10s
+                delayed_close_timeout: 60s
+                common_http_protocol_options:
+                  idle_timeout: 2592000s
+                  max_headers_count: 1000
+                server_header_transformation: PASS_THROUGH
+                upgrade_configs:
+                  - upgrade_type: websocket
+                  - upgrade_type: TLS/1.2
                 http_protocol_options:
+                  enable_trailers: true
+                  allow_custom_methods: true
+                  header_key_format:
+                    stateful_formatter:
+                      name: envoy.http.header_formatters.preserve_case
+                      typed_config:
+                        "@type": type.googleapis.com/envoy.extensions.http.header_formatters.preserve_case.v3.PreserveCaseFormatterConfig
+                        forward_reason_phrase: true
                   accept_http_10: true
                   default_host_for_http_10: localhost
                 http2_protocol_options:
                   initial_stream_window_size: 393216
                   initial_connection_window_size: 2147483647
                   max_concurrent_streams: 16384
+                proxy_100_continue: true
                 http_filters:
+                  - name: envoy.filters.http.lua
+                    typed_config:
+                      "@type": type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
+                      default_source_code:
+                        inline_string: |-
+                          function envoy_on_response(response)
+                            if response:streamInfo():protocol() == 'HTTP/2' then return end
+                            for _ in response:bodyChunks() do
+                              local info = response:streamInfo()
+                              if info.drainConnectionUponCompletion then info:drainConnectionUponCompletion() end
+                              return
+                            end
+                          end
                   - name: envoy.filters.http.router
                     typed_config:
                       "@type": type.googleapis.com/envoy.extensions.filters.http.router.v3.Router
@@ -139,6 +276,46 @@ static_resources:
                       domains:
                         - "*"
                       routes:
+                        - match:
+                            prefix: /
+                            headers:
+                              - name: upgrade
+                                string_match:
+                                  exact: TLS/1.2
+                                  ignore_case: true
+                          route:
+                            cluster: orders
+                            timeout: 0s
+                            retry_policy:
+                              retry_on: connect-failure,refused-stream,reset-before-request
+                              num_retries: 10
+                          request_headers_to_remove:
+                            - upgrade
+                            - connection
+                          request_headers_to_add:
+                            - header:
+                                key: content-length
+                                value: "0"
+                              append_action: ADD_IF_ABSENT
+                          response_headers_to_add:
+                            - header:
+                                key: x-verified-peer
+                                value: "%UPSTREAM_PEER_URI_SAN%"
+                              append_action: OVERWRITE_IF_EXISTS_OR_ADD
+                        - match:
+                            prefix: /
+                            grpc: {}
+                          route:
+                            cluster: orders+grpc
+                            timeout: 0s
+                            retry_policy:
+                              retry_on: connect-failure,refused-stream,reset-before-request
+                              num_retries: 10
+                          response_headers_to_add:
+                            - header:
+                                key: x-verified-peer
+                                value: "%UPSTREAM_PEER_URI_SAN%"
+                              append_action: OVERWRITE_IF_EXISTS_OR_ADD
                         - match:
                             prefix: /
                           route:

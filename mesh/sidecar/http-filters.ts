@@ -1,6 +1,8 @@
 /** Builds the filter that reads the requests on a port of `sigil/http-ports`. It authorizes each, and tells the application who called. */
+import { peerIdHeader } from '../../envoy/filters.ts';
 import { routeSettings } from '../../envoy/http-options.ts';
 import type { Extension } from '../../envoy/messages.ts';
+import { promptCloseFilter } from '../../envoy/prompt-close.ts';
 import type {
   Duration,
   FilterStateMatcher,
@@ -45,9 +47,12 @@ export function httpManager(options: HttpOptions): Extension {
     },
     http_filters: [
       closingFilter(),
+      promptCloseFilter,
       servedFilter(sidecar.filters.httpPolicy, fetchTimeout, beforePolicies),
       extension('filters.http.header_mutation', 'HeaderMutation', {
-        mutations: { request_trailers_mutations: [{ remove: callerHeader }] },
+        mutations: {
+          request_trailers_mutations: [{ remove: callerHeader }, { remove: peerIdHeader }],
+        },
       }),
       router,
     ],

@@ -1,15 +1,21 @@
-/** The settings with which a sidecar passes HTTP on as unchanged as Envoy can. docs/mesh-http.md lists what still differs. */
-import { http1FromClients, http2ToServers, managerSettings } from '../../envoy/http-options.ts';
+/** Adds to the settings of `envoy/transparent-http.ts` what needs the mesh's own version of Envoy. */
+import { http1FromClients, http2ToServers, never } from '../../envoy/http-options.ts';
 import { typedConfig, type Extension } from '../../envoy/messages.ts';
+import {
+  httpOptions,
+  maxHeaders,
+  maxResponseHeadersKb,
+  transparentHttp1,
+  transparentSettings,
+} from '../../envoy/transparent-http.ts';
 import type {
   Cluster,
-  Http1ProtocolOptions,
   Http2ProtocolOptions,
   HttpConnectionManager,
   HttpProtocolOptions,
   OverloadAction,
 } from '../../proto/gen/envoy-config.js';
-import { extension, httpOptions } from './parts.ts';
+import { extension } from './parts.ts';
 
 /** Returns a connection manager without Envoy's default headers and timeouts. `protocolOptions` extend its `common_http_protocol_options`. */
 export function transparentManager(
@@ -17,19 +23,10 @@ export function transparentManager(
   protocolOptions: HttpProtocolOptions = {},
 ): Extension {
   return extension('filters.network.http_connection_manager', 'HttpConnectionManager', {
-    ...managerSettings,
+    ...transparentSettings(protocolOptions),
     stream_flush_timeout: never,
-    delayed_close_timeout: '1s',
     generate_request_id: false,
-    server_header_transformation: 'PASS_THROUGH',
-    proxy_100_continue: true,
-    upgrade_configs: [{ upgrade_type: 'websocket' }],
-    http_protocol_options: { ...http1, ...http1FromClients },
-    common_http_protocol_options: {
-      idle_timeout: never,
-      max_headers_count: maxHeaders,
-      ...protocolOptions,
-    },
+    http_protocol_options: { ...transparentHttp1, ...http1FromClients },
     ...fields,
   });
 }
@@ -41,12 +38,12 @@ export function transparentUpstream(
 ): Cluster {
   return httpOptions({
     use_downstream_protocol_config: {
-      http_protocol_options: http1,
+      http_protocol_options: transparentHttp1,
       http2_protocol_options: { ...http2ToServers, ...http2 },
     },
     common_http_protocol_options: {
       max_headers_count: maxHeaders,
-      max_response_headers_kb: 1_024,
+      max_response_headers_kb: maxResponseHeadersKb,
       ...protocolOptions,
     },
   });
@@ -70,20 +67,5 @@ export const closeIdleConnections: { monitor: Extension; action: OverloadAction 
         { timer: 'HTTP_DOWNSTREAM_STREAM_FLUSH', min_timeout: '10s' },
       ],
     }),
-  },
-};
-
-/** 30 days, because `closeIdleConnections` can only shorten a timeout that is set. */
-const never = '2592000s';
-const maxHeaders = 1_000;
-const http1: Http1ProtocolOptions = {
-  enable_trailers: true,
-  allow_custom_methods: true,
-  header_key_format: {
-    stateful_formatter: extension(
-      'http.header_formatters.preserve_case',
-      'PreserveCaseFormatterConfig',
-      { forward_reason_phrase: true },
-    ),
   },
 };

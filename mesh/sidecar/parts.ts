@@ -1,5 +1,6 @@
 /** Small builders for the Envoy messages that several listeners use. */
-import { extension, socketAddress, typedConfig, type Extension } from '../../envoy/messages.ts';
+import { extension, socketAddress, type Extension } from '../../envoy/messages.ts';
+import { httpOptions } from '../../envoy/transparent-http.ts';
 import type {
   AccessLog,
   AccessLogFilter,
@@ -16,7 +17,6 @@ import type {
   Listener,
   LocalityLbEndpoints,
   TcpProxy,
-  UpstreamsHttpHttpProtocolOptions,
 } from '../../proto/gen/envoy-config.js';
 import { sidecar } from './sidecar.ts';
 
@@ -44,12 +44,6 @@ export function listenOn(
 export function staticCluster(name: string, address: Address, fields: Cluster = {}): Cluster {
   const endpoints: LocalityLbEndpoints[] = [{ lb_endpoints: [{ endpoint: { address } }] }];
   return { name, load_assignment: { cluster_name: name, endpoints }, ...fields };
-}
-
-/** Returns the fields that give a cluster these `HttpProtocolOptions`. */
-export function httpOptions(fields: UpstreamsHttpHttpProtocolOptions): Cluster {
-  const type = 'envoy.extensions.upstreams.http.v3.HttpProtocolOptions';
-  return { typed_extension_protocol_options: { [type]: typedConfig(type, fields) } };
 }
 
 export function speaksHttp2(): Cluster {

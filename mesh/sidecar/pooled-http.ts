@@ -4,6 +4,7 @@
  */
 import { routeSettings } from '../../envoy/http-options.ts';
 import { socketAddress, type Extension } from '../../envoy/messages.ts';
+import { promptCloseFilter } from '../../envoy/prompt-close.ts';
 import type {
   AccessLog,
   Cluster,
@@ -55,7 +56,7 @@ export function poolingManager(accessLogs: readonly AccessLog[]): Extension {
         { name: 'pool', domains: ['*'], routes: [{ match: { prefix: '/' }, route }] },
       ],
     },
-    http_filters: [router],
+    http_filters: [promptCloseFilter, router],
     access_log: accessLogs,
     // Ends an HTTP/1 connection only by a header of a response, so that no request meets the close.
     http1_safe_max_connection_duration: true,

@@ -29,11 +29,19 @@ test("renderMeshBootstrap passes a real Envoy's validation and the linter", () =
     ...minimal,
     inbound: [...httpListeners(8), tcp],
     upstreams: [upstream],
+    apis: [{ name: 'billing', port: 9001, host: 'billing.test' }],
   });
-  assert.deepEqual(lintEnvoyConfig(text).findings, []);
+  const { findings, warnings } = lintEnvoyConfig(text);
+  assert.deepEqual([...findings, ...warnings], []);
   const path = join(temporaryFolder(), 'bootstrap.yaml');
   writeFileSync(path, text);
   execFileSync(envoyBinary(), ['--mode', 'validate', '-c', path], { stdio: 'pipe' });
+});
+
+test('lintEnvoyConfig warns of listeners from any server but the agent', () => {
+  const text = renderMeshBootstrap(minimal);
+  for (const other of [text.replace('sigil-sidecar', 'a'), text.replaceAll('sigil_agent', 'a')])
+    assert.match(lintEnvoyConfig(other).warnings[0]?.message ?? '', /come from a server/);
 });
 
 test('renderMeshBootstrap identifies the Envoy as a sidecar that verifies federated callers, with only its HTTP ports', () => {

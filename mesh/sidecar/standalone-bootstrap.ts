@@ -11,9 +11,11 @@ import {
   type InboundOptions,
 } from '../../envoy/bootstrap-options.ts';
 import { bootstrapYaml, buildBootstrap, inboundParts, type Parts } from '../../envoy/bootstrap.ts';
-import { peerIdForwarding } from '../../envoy/filters.ts';
+import { applicationCluster } from '../../envoy/clusters.ts';
+import { lifetimeOf, peerIdForwarding } from '../../envoy/filters.ts';
 import { internalListeners, limits } from '../../envoy/http-options.ts';
 import { durationOf, type Extension } from '../../envoy/messages.ts';
+import { drainAfter } from '../../envoy/prompt-close.ts';
 import { downstreamTls } from '../../envoy/tls-contexts.ts';
 import type { Bootstrap, FilterChain } from '../../proto/gen/envoy-config.js';
 import { federatedCaller, stateForGrants, stateKeys } from './call-state.ts';
@@ -59,7 +61,8 @@ const header = `# Run Envoy 1.40 or later with --drain-time-s 1, and without --s
 `;
 
 function meshInboundParts(options: BootstrapOptions, inbound: InboundOptions): Parts {
-  const { listener, cluster } = inboundParts(options, inbound);
+  const { listener } = inboundParts(options, inbound);
+  const cluster = applicationCluster(inbound, listener.name);
   const state = [stateValue(stateKeys.caller, federatedCaller()), ...stateForGrants(cluster.name)];
   const chain: FilterChain = {
     name: 'mesh',
@@ -77,17 +80,17 @@ function meshInboundParts(options: BootstrapOptions, inbound: InboundOptions): P
       access_log: [accessLog(sidecar.logs.failed, failures)],
     },
     // The access log shows the cluster by this name. It tells the agent that the application does not see the client's address.
-    cluster: { ...cluster, ...limits, alt_stat_name: sidecar.clusters.application },
+    clusters: [{ ...cluster, ...limits, alt_stat_name: sidecar.clusters.application }],
   };
 }
 
 function proxyToGrants(
   options: BootstrapOptions,
-  { protocol, max_connection_duration_ms: maxMs }: InboundOptions,
+  inbound: InboundOptions,
   name: string,
 ): Extension {
-  const lifetime = maxMs === 0 ? undefined : durationOf(maxMs);
-  if (protocol === 'tcp')
+  const lifetime = lifetimeOf(inbound);
+  if (inbound.protocol === 'tcp')
     return tcpProxy(sidecar.grants, name, {
       ...afterHandshake,
       max_downstream_connection_duration: lifetime,
@@ -95,7 +98,11 @@ function proxyToGrants(
   return httpManager({
     fetchTimeout: durationOf(options.initial_fetch_timeout_ms),
     waitsForPolicy: true,
-    fields: { stat_prefix: name, ...peerIdForwarding },
+    fields: {
+      stat_prefix: name,
+      ...peerIdForwarding,
+      ...drainAfter(inbound.max_connection_duration_ms),
+    },
     protocolOptions: { max_connection_duration: lifetime },
   });
 }

@@ -1,5 +1,6 @@
 /** Builds what a sidecar serves without mTLS. The kubelet and Prometheus have no identity, so they ask the sidecar instead of the application. */
 import { socketAddress } from '../../envoy/messages.ts';
+import { httpOptions } from '../../envoy/transparent-http.ts';
 import type {
   Address,
   Admin,
@@ -23,14 +24,7 @@ import {
   type HttpProbe,
   type ScriptName,
 } from './lua-routes.ts';
-import {
-  celFormat,
-  extension,
-  httpOptions,
-  listenOn,
-  speaksHttp2,
-  staticCluster,
-} from './parts.ts';
+import { celFormat, extension, listenOn, speaksHttp2, staticCluster } from './parts.ts';
 import { sidecar } from './sidecar.ts';
 
 /** One plaintext request that the sidecar passes to the application: a probe, a hook or a scrape. `at` is where it arrives. */

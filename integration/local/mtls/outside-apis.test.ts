@@ -3,10 +3,12 @@ import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { get, type IncomingMessage } from 'node:http';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:net';
-import { text } from 'node:stream/consumers';
+import { buffer, text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { adminPages } from '../../../mesh/sidecar/admin-pages.ts';
 import { lintEnvoyConfig } from '../../../envoy/lint.ts';
 import { freePort } from '../../../testkit/network/free-port.ts';
@@ -213,6 +215,19 @@ test('streamed answers, large uploads, HTTP/2 and websockets pass', async () => 
   session.close();
   const upgrade = 'GET / HTTP/1.1\r\nhost: localhost\r\nconnection: upgrade\r\nupgrade: websocket';
   assert.match(await sendRaw('svid', upgrade), /^HTTP\/1.1 101.*x-token: Bearer /s);
+});
+
+test('a download with "Connection: close" arrives whole although its reader pauses', async () => {
+  async function download(bytes: number): Promise<number> {
+    const port = lab.proxies[0].ports['svid'];
+    const request = get(`http://127.0.0.1:${port}/bytes/${bytes}`, { agent: false });
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    await sleep(3_000);
+    return (await buffer(response)).length;
+  }
+  // Whichever size just exceeds the kernel's buffers ends in those of Envoy.
+  const sizes = Array.from({ length: 10 }, (_, index) => 1_000_000 + index * 500_000);
+  assert.deepEqual(await Promise.all(sizes.map(download)), sizes);
 });
 
 test('a static key rotates without a restart', async () => {

@@ -44,15 +44,15 @@ bootstrap:
             stream_idle_timeout: 0s
             max_request_headers_kb: 128
             request_headers_timeout: 10s
+            delayed_close_timeout: 60s
+            common_http_protocol_options: {idle_timeout: 2592000s, max_headers_count: 1000}
+            server_header_transformation: PASS_THROUGH
+            upgrade_configs: [{upgrade_type: websocket}]
             http_protocol_options: = strict/outbound/pooled#2/http_connection_manager/http_protocol_options
             http2_protocol_options: {initial_stream_window_size: 393216, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
-            stream_flush_timeout: 2592000s
-            delayed_close_timeout: 1s
-            generate_request_id: false
-            server_header_transformation: PASS_THROUGH
             proxy_100_continue: true
-            upgrade_configs: [{upgrade_type: websocket}]
-            common_http_protocol_options: {idle_timeout: 2592000s, max_headers_count: 1000}
+            stream_flush_timeout: 2592000s
+            generate_request_id: false
             stat_prefix: in_http
             route_config:
               request_headers_to_add: [{header: {key: sigilcaller, value: "%FILTER_STATE(sigil.caller:PLAIN)%"}, append_action: OVERWRITE_IF_EXISTS_OR_ADD}]
@@ -75,12 +75,13 @@ bootstrap:
                     response:streamInfo():drainConnectionUponCompletion()
                     end
                     end
+            - = strict/outbound/pooled#2/http_connection_manager/lua
             - name: http_policy
               config_discovery: {config_source: = strict/lds_config, type_urls: [type.googleapis.com/envoy.extensions.filters.http.rbac.v3.RBAC]}
             - name: envoy.filters.http.header_mutation
               typed_config:
                 "@type": type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
-                mutations: {request_trailers_mutations: [{remove: sigilcaller}]}
+                mutations: {request_trailers_mutations: [{remove: sigilcaller}, {remove: x-forwarded-client-cert}]}
             - = strict/outbound/pooled#2/http_connection_manager/router
             local_reply_config:
               mappers:

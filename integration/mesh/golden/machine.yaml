@@ -119,6 +119,7 @@ rules:
   parts:
   - table inet sigil_failures; delete table inet sigil_failures; table inet sigil_failures {
   - set open_ip { type ipv4_addr . inet_service; flags dynamic, timeout; timeout 1s; size 65536; }
+  - set called_ip { type ipv4_addr . inet_service; flags dynamic, timeout; timeout 10s; size 65536; }
   - set asked_ip { type ipv4_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 65536; }
   - set answered_ip { type ipv4_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 65536; }
   - = strict/sigil_failures/chain leaving_ip
@@ -126,6 +127,7 @@ rules:
   - = strict/sigil_failures/chain arriving_ip
   - = strict/sigil_failures/chain answer_ip
   - set open_ip6 { type ipv6_addr . inet_service; flags dynamic, timeout; timeout 1s; size 65536; }
+  - set called_ip6 { type ipv6_addr . inet_service; flags dynamic, timeout; timeout 10s; size 65536; }
   - set asked_ip6 { type ipv6_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 65536; }
   - set answered_ip6 { type ipv6_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 65536; }
   - = strict/sigil_failures/chain leaving_ip6

@@ -26,12 +26,14 @@ bootstrap:
             stream_idle_timeout: 0s
             max_request_headers_kb: 128
             request_headers_timeout: 10s
+            delayed_close_timeout: 60s
+            common_http_protocol_options: {idle_timeout: 2592000s}
+            server_header_transformation: PASS_THROUGH
+            upgrade_configs: [{upgrade_type: websocket}]
             http_protocol_options: {accept_http_10: true, default_host_for_http_10: localhost, ignore_http_11_upgrade: [{prefix: TLS/}]}
             http2_protocol_options: {initial_stream_window_size: 393216, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
             generate_request_id: false
-            server_header_transformation: PASS_THROUGH
             scheme_header_transformation: {match_upstream: true}
-            upgrade_configs: [{upgrade_type: websocket}]
             route_config:
               request_headers_to_remove: [x-forwarded-proto, x-forwarded-host, forwarded]
               ignore_port_in_host_matching: true
@@ -76,6 +78,7 @@ bootstrap:
                             initial_metadata: [{key: sigil-destination, value: api.example.com}]
                     header: authorization
                     header_value_prefix: "Bearer "
+            - = strict/outbound/pooled#2/http_connection_manager/lua
             - = strict/outbound/pooled#2/http_connection_manager/router
             local_reply_config:
               mappers:
@@ -115,12 +118,14 @@ bootstrap:
             stream_idle_timeout: 0s
             max_request_headers_kb: 128
             request_headers_timeout: 10s
+            delayed_close_timeout: 60s
+            common_http_protocol_options: {idle_timeout: 2592000s}
+            server_header_transformation: PASS_THROUGH
+            upgrade_configs: [{upgrade_type: websocket}]
             http_protocol_options: {accept_http_10: true, default_host_for_http_10: localhost, ignore_http_11_upgrade: [{prefix: TLS/}]}
             http2_protocol_options: {initial_stream_window_size: 393216, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
             generate_request_id: false
-            server_header_transformation: PASS_THROUGH
             scheme_header_transformation: {match_upstream: true}
-            upgrade_configs: [{upgrade_type: websocket}]
             route_config:
               request_headers_to_remove: [x-forwarded-proto, x-forwarded-host, forwarded]
               ignore_port_in_host_matching: true
@@ -165,6 +170,7 @@ bootstrap:
                             initial_metadata: [{key: sigil-destination, value: api.example.com:8443}]
                     header: x-api-key
                     header_value_prefix: ""
+            - = strict/outbound/pooled#2/http_connection_manager/lua
             - = strict/outbound/pooled#2/http_connection_manager/router
             local_reply_config: = outside-apis/api_billing/http_connection_manager/local_reply_config
             access_log:

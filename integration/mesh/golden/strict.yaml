@@ -232,6 +232,10 @@ bootstrap:
             stream_idle_timeout: 0s
             max_request_headers_kb: 128
             request_headers_timeout: 10s
+            delayed_close_timeout: 60s
+            common_http_protocol_options: {idle_timeout: 2592000s, max_headers_count: 1000, max_connection_duration: 60s}
+            server_header_transformation: PASS_THROUGH
+            upgrade_configs: [{upgrade_type: websocket}]
             http_protocol_options:
               enable_trailers: true
               allow_custom_methods: true
@@ -243,13 +247,9 @@ bootstrap:
               default_host_for_http_10: localhost
               ignore_http_11_upgrade: [{prefix: TLS/}]
             http2_protocol_options: {initial_stream_window_size: 393216, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
-            stream_flush_timeout: 2592000s
-            delayed_close_timeout: 1s
-            generate_request_id: false
-            server_header_transformation: PASS_THROUGH
             proxy_100_continue: true
-            upgrade_configs: [{upgrade_type: websocket}]
-            common_http_protocol_options: {idle_timeout: 2592000s, max_headers_count: 1000, max_connection_duration: 60s}
+            stream_flush_timeout: 2592000s
+            generate_request_id: false
             stat_prefix: out_http
             forward_client_cert_details: ALWAYS_FORWARD_ONLY
             early_header_mutation_extensions:
@@ -266,6 +266,19 @@ bootstrap:
                 - match: {prefix: /}
                   route: {cluster_header: sigilcluster, timeout: 0s, retry_policy: {retry_on: "connect-failure,refused-stream,reset-before-request", num_retries: 10}}
             http_filters:
+            - name: envoy.filters.http.lua
+              typed_config:
+                "@type": type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
+                default_source_code:
+                  inline_string: |-
+                    function envoy_on_response(response)
+                      if response:streamInfo():protocol() == 'HTTP/2' then return end
+                      for _ in response:bodyChunks() do
+                        local info = response:streamInfo()
+                        if info.drainConnectionUponCompletion then info:drainConnectionUponCompletion() end
+                        return
+                      end
+                    end
             - name: envoy.filters.http.router
               typed_config: {"@type": type.googleapis.com/envoy.extensions.filters.http.router.v3.Router, suppress_envoy_headers: true}
             access_log:
@@ -896,6 +909,7 @@ rules:
   parts:
   - table inet sigil_failures; delete table inet sigil_failures; table inet sigil_failures {
   - set open_ip { type ipv4_addr . inet_service; flags dynamic, timeout; timeout 1s; size 65536; }
+  - set called_ip { type ipv4_addr . inet_service; flags dynamic, timeout; timeout 10s; size 65536; }
   - set asked_ip { type ipv4_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 65536; }
   - set answered_ip { type ipv4_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 65536; }
   - |-
@@ -919,7 +933,7 @@ rules:
     type filter hook prerouting priority -301
     tcp flags & (syn | rst) == 0 return
     iifname lo return
-    tcp flags & (syn | ack) == syn | ack update @open_ip { ip saddr . tcp sport }
+    tcp flags & (syn | ack) == syn | ack update @called_ip { ip saddr . tcp sport limit rate over 1/hour burst 8 packets } update @open_ip { ip saddr . tcp sport }
     tcp flags & (rst | ack) == rst | ack tcp sequence 0 delete @open_ip { ip saddr . tcp sport }
     ip saddr . tcp sport . tcp dport @asked_ip goto answer_ip
     }
@@ -930,6 +944,7 @@ rules:
     tcp flags & syn == syn tcp ackseq set tcp ackseq ^ RANDOM update @answered_ip { ip saddr . tcp sport . tcp dport }
     }
   - set open_ip6 { type ipv6_addr . inet_service; flags dynamic, timeout; timeout 1s; size 65536; }
+  - set called_ip6 { type ipv6_addr . inet_service; flags dynamic, timeout; timeout 10s; size 65536; }
   - set asked_ip6 { type ipv6_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 65536; }
   - set answered_ip6 { type ipv6_addr . inet_service . inet_service; flags dynamic, timeout; timeout 2m; size 65536; }
   - |-
@@ -953,7 +968,7 @@ rules:
     type filter hook prerouting priority -301
     tcp flags & (syn | rst) == 0 return
     iifname lo return
-    tcp flags & (syn | ack) == syn | ack update @open_ip6 { ip6 saddr . tcp sport }
+    tcp flags & (syn | ack) == syn | ack update @called_ip6 { ip6 saddr . tcp sport limit rate over 1/hour burst 8 packets } update @open_ip6 { ip6 saddr . tcp sport }
     tcp flags & (rst | ack) == rst | ack tcp sequence 0 delete @open_ip6 { ip6 saddr . tcp sport }
     ip6 saddr . tcp sport . tcp dport @asked_ip6 goto answer_ip6
     }
