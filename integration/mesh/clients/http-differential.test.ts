@@ -1,49 +1,26 @@
-// Sends the same requests with and without the mesh, and compares what both ends see. docs/mesh-http.md lists each difference
-// that is allowed here, and what a sidecar rejects.
+// Sends the same requests without sidecars and through each way, and compares what both ends see.
+// docs/mesh-http.md and docs/sds.md list each difference that is allowed here, and what a sidecar
+// rejects. http-transfers.test.ts varies the bodies.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
-import { markedKey } from '../../../mesh/destinations/table.ts';
-import { rowOf } from '../../../testkit/mesh/mesh.ts';
 import { buildClient, javaCommand } from '../../clients/foreign-clients.ts';
-import { eventually, when } from '../../harness/poll.ts';
-import { connect, type LabPod } from '../lab-network.ts';
+import { eventually } from '../../harness/poll.ts';
+import { connect } from '../lab-network.ts';
 import { Lab } from '../lab.ts';
 import { curl } from '../traffic.ts';
+import { startWays, ways, type AllEnds, type Ends, type Way } from './ways.ts';
 
 const lab = new Lab();
-const ways = ['an HTTP port', 'a pool to a TCP port', 'a pool to an HTTP port'] as const;
-const pairs = {} as Record<'direct' | (typeof ways)[number], { client: LabPod; server: LabPod }>;
 const here = (name: string) => join(import.meta.dirname, name);
+let ends: AllEnds;
 
 before(async () => {
-  lab.table.change([{ key: markedKey, all_sidecars_marked: true }]);
-  await lab.startAgent();
-  const [unmeshed, web] = [await lab.addPod(), await lab.addPod()];
-  const webSidecar = await lab.inject(web, 'web', 'strict');
-  for (const way of ['direct', ...ways] as const) {
-    const server = await lab.addPod();
-    pairs[way] = { client: way === 'direct' ? unmeshed : web, server };
-    await once(server.spawn(process.execPath, here('http-server.ts')).stdout, 'data');
-    if (way === 'direct') continue;
-    const more = { is_pooled: way.includes('pool') };
-    lab.table.change(
-      [8080, 9000].map((port) => rowOf(server.service, port, ['api'], 'shop', more)),
-    );
-    const annotations = way.includes('HTTP') ? { 'sigil/http-ports': '8080,9000' } : {};
-    await (await lab.inject(server, 'api', 'strict', { annotations })).started();
-  }
-  await webSidecar.started();
-  await eventually('the last pool is in use', async () => {
-    await curl(
-      web,
-      '--http2-prior-knowledge',
-      `http://${pairs['a pool to an HTTP port'].server.service}:9000`,
-    );
-    return when((await webSidecar.metric('http_downstream_cx_total', '"out_http"')) > 0);
-  });
+  ends = await startWays(lab, [8080, 9000, 9001], (pod) =>
+    once(pod.spawn(process.execPath, here('http-server.ts')).stdout, 'data'),
+  );
 });
 after(() => lab.stop());
 
@@ -74,61 +51,98 @@ const requests = [
 /** Node's fetch has a limit of 16 KiB for headers. */
 const withLargeHeader = [...requests, 'GET /?header=131072 0'];
 
-type Pair = (typeof pairs)['direct'];
-
-async function runProgram({ client, server }: Pair, command: string[], lines: readonly string[]) {
+async function runProgram({ client, host }: Ends, command: string[], lines: readonly string[]) {
   const child = client.spawn('env', '-i', `PATH=${process.env['PATH']}`, ...command);
-  child.stdin.end(
-    lines.map((line) => line.replace(' ', ` http://${server.service}:8080`)).join('\n'),
-  );
+  child.stdin.end(lines.map((line) => line.replace(' ', ` http://${host}:8080`)).join('\n'));
   const [output, errors] = await Promise.all([text(child.stdout), text(child.stderr)]);
   assert.equal(output.trim().split('\n').length, lines.length, errors);
   return output;
 }
 
-async function runCurl({ client, server }: Pair): Promise<string> {
-  const http2 = '--http2-prior-knowledge';
-  const cases = [
-    ['/'],
-    ['/', '-H', 'Upgrade: TLS/1.2', '-H', 'Connection: Upgrade'],
-    ['/', '--http2'],
-    ['/', '-H', 'Transfer-Encoding: chunked', '-d', 'chunked body'],
-    ['/', '-H', 'Expect: 100-continue', '-d', 'expected body'],
-    ['/', '-H', 'Empty;', '-H', 'Twice: 1', '-H', 'Twice: 2', '-b', 'a=1; b=2'],
-    ['/a%2Fb', http2],
-    ['/?chunks=9&status=500', http2, '-d', 'body'],
-  ];
+const http2 = '--http2-prior-knowledge';
+const curlCases = [
+  ['/'],
+  ['/', '--http1.0'],
+  ['/', '--http2'],
+  ['/', '-H', 'Transfer-Encoding: chunked', '-d', 'chunked body'],
+  ['/', '-H', 'Expect: 100-continue', '-d', 'expected body'],
+  ['/', '-H', 'Empty;', '-H', 'Twice: 1', '-H', 'Twice: 2', '-b', 'a=1; b=2'],
+  ['/', '-H', 'Content-Type: application/grpc', '-d', 'over HTTP/1.1'],
+  ['/a%2Fb', http2, '-H', 'Content-Type: application/grpc'],
+  ['/?chunks=9&status=500', http2, '-H', 'Content-Type: application/grpc+proto', '-d', 'body'],
+];
+
+async function runCurl({ client, host }: Ends, cases: readonly string[][]): Promise<string> {
   const outputs = cases.map(([path, ...flags]) => {
-    const url = `http://${server.service}:${flags.includes(http2) ? 9000 : 8080}${path}`;
+    const url = `http://${host}:${flags.includes(http2) ? 9000 : 8080}${path}`;
     return curl(client, '-w', ' %{http_code} %{http_version} %header{x-answer}', ...flags, url);
   });
   return (await Promise.all(outputs)).join('\n');
 }
 
-const clients: Record<string, (pair: Pair) => Promise<string>> = {
-  curl: runCurl,
-  Node: (pair) => runProgram(pair, [process.execPath, here('http-calls.ts')], requests),
-  Python: (pair) => runProgram(pair, ['python3', here('http_calls.py')], withLargeHeader),
-  Go: (pair) => runProgram(pair, [join(buildClient('go'), 'httpcalls')], withLargeHeader),
-  Java: (pair) => runProgram(pair, javaCommand('HttpCalls'), withLargeHeader),
+const clients: Record<string, (ends: Ends) => Promise<string>> = {
+  curl: (way) => runCurl(way, curlCases),
+  'curl with an offer of TLS': (way) =>
+    runCurl(way, [['/', '-H', 'Upgrade: TLS/1.2', '-H', 'Connection: Upgrade']]),
+  'curl with HTTP/2': (way) =>
+    runCurl(way, [
+      ['/a%2Fb', http2],
+      ['/?chunks=9&status=500', http2, '-d', 'body'],
+    ]),
+  Node: (way) => runProgram(way, [process.execPath, here('http-calls.ts')], requests),
+  Python: (way) => runProgram(way, ['python3', here('http_calls.py')], withLargeHeader),
+  Go: (way) => runProgram(way, [join(buildClient('go'), 'httpcalls')], withLargeHeader),
+  Java: (way) => runProgram(way, javaCommand('HttpCalls'), withLargeHeader),
+  'grpc-js': (way) => runStreams(way, 'grpc'),
+  "Node's websocket": (way) => runStreams(way, 'websocket'),
+  'a client with trailers': (way) => runStreams(way, 'trailers'),
 };
 
+async function runStreams({ client, host }: Ends, kind: string): Promise<string> {
+  const child = client.spawn('env', '-i', process.execPath, here('stream-calls.ts'), kind, host);
+  const [output, errors] = await Promise.all([text(child.stdout), text(child.stderr)]);
+  assert.match(output, /done\n$/, errors);
+  return output;
+}
+
+/** Takes out of the client's output, and of the expected one, what docs/sds.md lists for a generated pair. */
+function withoutPairDifferences(output: string, client: string): string {
+  const added = ['x-request-id=[0-9a-f-]{36}', 'x-forwarded-client-cert=By=[^"]*'];
+  if (client.includes('offer of TLS')) added.push('content-length=0');
+  return output
+    .replaceAll(new RegExp(`,"(${added.join('|')})"`, 'g'), '')
+    .replaceAll(/"from":"[^"]*"/g, '');
+}
+
 for (const [name, run] of Object.entries(clients)) {
-  const observe = async (pair: Pair) =>
-    (await run(pair))
-      .replaceAll(pair.server.service, 'SERVER')
-      .replaceAll(`${pair.client.address}"`, 'CLIENT"')
-      .replaceAll(/k{60000}/g, 'LONG')
-      .split('\n');
-  test(`${name} and its server see the same as without the mesh`, async (t) => {
-    const expected = await observe(pairs.direct);
-    assert.match(expected[0] ?? '', /"method":"GET".*CLIENT/);
-    for (const way of ways)
+  const observe = async (way: 'direct' | Way) =>
+    (await run(ends[way]))
+      .replaceAll(`${ends[way].client.address}"`, 'CLIENT"')
+      .replaceAll(`=${ends[way].host}:`, '=SERVER:')
+      .replaceAll(/k{60000}/g, 'LONG');
+  test(`${name} and its server see the same as without sidecars`, async (t) => {
+    const expected = await observe('direct');
+    assert.match(expected, /"method":"GET".*CLIENT|done\n$/);
+    for (const way of ways) {
+      const isPair = way === 'a generated pair';
+      // This server speaks only HTTP/2, which a test below covers.
+      if (isPair && name === 'curl with HTTP/2') continue;
+      const linesOf = (output: string) =>
+        (isPair ? withoutPairDifferences(output, name) : output).split('\n');
       await t.test(`through ${way}`, async () => {
-        assert.deepEqual(await observe(pairs[way]), expected);
+        assert.deepEqual(linesOf(await observe(way)), linesOf(expected));
       });
+    }
   });
 }
+
+test('a generated pair passes HTTP/2 that is not gRPC on as HTTP/1.1', async () => {
+  const { client, host } = ends['a generated pair'];
+  const statusAt = async (port: number) =>
+    (await curl(client, '-w', '%{http_code}', http2, `http://${host}:${port}`)).slice(-3);
+  assert.equal(await statusAt(8080), '200');
+  assert.match(await statusAt(9000), /50[23]/);
+});
 
 test('nothing that passed was reported as rejected', () => {
   assert.deepEqual(new Set(lab.seen.map(({ outcome }) => outcome)), new Set(['mtls']));
@@ -150,8 +164,8 @@ for (const [what, request, detail] of [
   ],
 ] as const)
   test(`an HTTP port rejects ${what}, and reports it`, async () => {
-    const { client, server } = pairs['an HTTP port'];
-    const status = await connect(client, server.service, 8080)(`${request}\r\nhost: api\r\n\r`);
+    const { client, host } = ends['an HTTP port'];
+    const status = await connect(client, host, 8080)(`${request}\r\nhost: api\r\n\r`);
     assert.ok(status?.includes(detail.slice(0, 3)), status);
     const logged = await eventually('it is reported', () =>
       lab.seen.find((one) => one.outcome === 'http_rejected'),

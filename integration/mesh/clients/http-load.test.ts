@@ -132,10 +132,12 @@ for (const way of ['a TCP port', 'an HTTP port', 'a pool to a TCP port', 'a pool
 for (const [what, load, callers, each] of [
   ['10,000 requests whose answers it does not read', 'unreadAnswers', 10, 1_000],
   ['3,000 connections', 'keptConnections', 50, 60],
+  ['1,500 uploads open', 'endlessUploads', 50, 30],
 ] as const)
   test(
     `a sidecar serves allowed callers and frees its memory while a denied caller keeps ${what}`,
-    { timeout },
+    // A sidecar waits a minute for a client to close.
+    { timeout: timeout + 60_000 },
     async (t) => {
       const { api, web, service } = await startPair(t, 'an HTTP port');
       const { pod: denied } = await startPod(t, 'stranger');

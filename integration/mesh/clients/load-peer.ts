@@ -130,6 +130,18 @@ const loads: Record<string, (...numbers: number[]) => Promise<unknown>> = {
       const session = await openSession(9000, { initialWindowSize: 0 });
       return Object.keys(await atOnce(streams, () => statusOf(post(session, '/').end())));
     }),
+  /** Uploads that go on after their answer, on connections that the client never closes. */
+  endlessUploads: (callers, connections) =>
+    atOnce(callers, async () => {
+      const statuses = new Set<string>();
+      for (let at = 0; at < connections; at++) {
+        const socket = connectTcp({ port: 8080, host, allowHalfOpen: true }).on('error', ignore);
+        socket.write('POST / HTTP/1.1\r\nhost: api\r\ncontent-length: 1000000000\r\n\r\n');
+        statuses.add(String(await once(socket, 'data')).slice(9, 12));
+        socket.write(block);
+      }
+      return [...statuses];
+    }),
   /** Connections with one request, which the client closes only after the server. */
   keptConnections: (callers, connections) =>
     atOnce(callers, async () => {
