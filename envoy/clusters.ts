@@ -82,7 +82,7 @@ export function grpcClusterName(cluster: string): string {
  * A name may have addresses of both families while its server listens on one. With LOGICAL_DNS,
  * a connection tries them all. STRICT_DNS spreads the calls over them, and relies on retries.
  */
-function discovery(host: string, type: 'LOGICAL_DNS' | 'STRICT_DNS'): Cluster {
+function discovery(host: string, type: 'LOGICAL_DNS' | 'STRICT_DNS'): Omit<Cluster, 'name'> {
   return isIP(host) === 0 ? { type, dns_lookup_family: 'ALL' } : { type: 'STATIC' };
 }
 

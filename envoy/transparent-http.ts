@@ -16,7 +16,6 @@ import { extension, typedConfig } from './messages.ts';
 /** For both directions. */
 export const transparentHttp1: Http1ProtocolOptions = {
   enable_trailers: true,
-  allow_custom_methods: true,
   header_key_format: {
     stateful_formatter: extension(
       'http.header_formatters.preserve_case',
@@ -24,6 +23,13 @@ export const transparentHttp1: Http1ProtocolOptions = {
       { forward_reason_phrase: true },
     ),
   },
+};
+
+/** Envoy checks a method only when it reads one, and logs a warning for each use of that field. */
+export const transparentHttp1FromClients: Http1ProtocolOptions = {
+  ...transparentHttp1,
+  ...managerSettings.http_protocol_options,
+  allow_custom_methods: true,
 };
 
 export const maxHeaders = 1_000;
@@ -34,7 +40,7 @@ export function transparentSettings(protocolOptions: HttpProtocolOptions): HttpC
   return {
     ...managerSettings,
     proxy_100_continue: true,
-    http_protocol_options: { ...transparentHttp1, ...managerSettings.http_protocol_options },
+    http_protocol_options: transparentHttp1FromClients,
     common_http_protocol_options: {
       ...managerSettings.common_http_protocol_options,
       max_headers_count: maxHeaders,

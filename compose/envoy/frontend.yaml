@@ -119,7 +119,6 @@ static_resources:
           explicit_http_config:
             http_protocol_options:
               enable_trailers: true
-              allow_custom_methods: true
               header_key_format:
                 stateful_formatter:
                   name: envoy.http.header_formatters.preserve_case
@@ -204,7 +203,6 @@ static_resources:
           use_downstream_protocol_config:
             http_protocol_options:
               enable_trailers: true
-              allow_custom_methods: true
               header_key_format:
                 stateful_formatter:
                   name: envoy.http.header_formatters.preserve_case
@@ -240,7 +238,6 @@ static_resources:
                   - upgrade_type: TLS/1.2
                 http_protocol_options:
                   enable_trailers: true
-                  allow_custom_methods: true
                   header_key_format:
                     stateful_formatter:
                       name: envoy.http.header_formatters.preserve_case
@@ -249,6 +246,7 @@ static_resources:
                         forward_reason_phrase: true
                   accept_http_10: true
                   default_host_for_http_10: localhost
+                  allow_custom_methods: true
                 http2_protocol_options:
                   initial_stream_window_size: 393216
                   initial_connection_window_size: 2147483647

@@ -67,7 +67,6 @@ static_resources:
           explicit_http_config:
             http_protocol_options:
               enable_trailers: true
-              allow_custom_methods: true
               header_key_format:
                 stateful_formatter:
                   name: envoy.http.header_formatters.preserve_case
@@ -101,7 +100,6 @@ static_resources:
           use_downstream_protocol_config:
             http_protocol_options:
               enable_trailers: true
-              allow_custom_methods: true
               header_key_format:
                 stateful_formatter:
                   name: envoy.http.header_formatters.preserve_case
@@ -186,7 +184,6 @@ static_resources:
                   - upgrade_type: websocket
                 http_protocol_options:
                   enable_trailers: true
-                  allow_custom_methods: true
                   header_key_format:
                     stateful_formatter:
                       name: envoy.http.header_formatters.preserve_case
@@ -195,6 +192,7 @@ static_resources:
                         forward_reason_phrase: true
                   accept_http_10: true
                   default_host_for_http_10: localhost
+                  allow_custom_methods: true
                 http2_protocol_options:
                   initial_stream_window_size: 393216
                   initial_connection_window_size: 2147483647

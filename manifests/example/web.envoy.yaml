@@ -118,7 +118,6 @@ static_resources:
           explicit_http_config:
             http_protocol_options:
               enable_trailers: true
-              allow_custom_methods: true
               header_key_format:
                 stateful_formatter:
                   name: envoy.http.header_formatters.preserve_case
@@ -203,7 +202,6 @@ static_resources:
           use_downstream_protocol_config:
             http_protocol_options:
               enable_trailers: true
-              allow_custom_methods: true
               header_key_format:
                 stateful_formatter:
                   name: envoy.http.header_formatters.preserve_case
@@ -239,7 +237,6 @@ static_resources:
                   - upgrade_type: TLS/1.2
                 http_protocol_options:
                   enable_trailers: true
-                  allow_custom_methods: true
                   header_key_format:
                     stateful_formatter:
                       name: envoy.http.header_formatters.preserve_case
@@ -248,6 +245,7 @@ static_resources:
                         forward_reason_phrase: true
                   accept_http_10: true
                   default_host_for_http_10: localhost
+                  allow_custom_methods: true
                 http2_protocol_options:
                   initial_stream_window_size: 393216
                   initial_connection_window_size: 2147483647

@@ -6,6 +6,7 @@ import {
   maxHeaders,
   maxResponseHeadersKb,
   transparentHttp1,
+  transparentHttp1FromClients,
   transparentSettings,
 } from '../../envoy/transparent-http.ts';
 import type {
@@ -26,7 +27,7 @@ export function transparentManager(
     ...transparentSettings(protocolOptions),
     stream_flush_timeout: never,
     generate_request_id: false,
-    http_protocol_options: { ...transparentHttp1, ...http1FromClients },
+    http_protocol_options: { ...transparentHttp1FromClients, ...http1FromClients },
     ...fields,
   });
 }

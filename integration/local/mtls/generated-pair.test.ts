@@ -97,6 +97,8 @@ async function exchange(socket: Socket, message: string): Promise<string> {
 for (const name of ['http', 'tcp', 'spreadHttp', 'spreadTcp'] as const) {
   test(`the upstream ${name} reaches a peer that listens on only one address of its name`, async () => {
     for (let call = 0; call < 6; call++) await post(ports[name]);
+    const refusals = await admin.sum(`upstream_${ports[name]}\\.upstream_cx_connect_fail$`);
+    assert.equal(refusals > 0, name.startsWith('spread'));
   });
 }
 
@@ -130,12 +132,13 @@ for (const upgrade of ['websocket', 'TLS/1.2']) {
   });
 }
 
-test('an offer of TLS reaches the application as an ordinary request, and the connection closes', async () => {
+test("an offer of TLS reaches the application as an ordinary request, which is its connection's last", async () => {
   const socket = connect(ports.http, '127.0.0.1');
-  socket.write('GET / HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: TLS/1.2\r\n\r\n');
-  const answer = await text(socket);
+  const offer = 'GET /offer HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: TLS/1.2\r\n\r\n';
+  const answer = await exchange(socket, offer);
+  socket.destroy();
   assert.match(answer, /^HTTP\/1.1 200 .*connection: close/is);
-  assert.doesNotMatch(answer, /upgrade/i);
+  assert.ok(paths.includes('/offer'));
 });
 
 test('a connection that has reached its maximum duration answers one more request, and says that it closes', async () => {

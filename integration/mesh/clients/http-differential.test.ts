@@ -63,6 +63,7 @@ const http2 = '--http2-prior-knowledge';
 const curlCases = [
   ['/'],
   ['/', '--http1.0'],
+  ['/', '-X', 'PUBLISH'],
   ['/', '--http2'],
   ['/', '-H', 'Transfer-Encoding: chunked', '-d', 'chunked body'],
   ['/', '-H', 'Expect: 100-continue', '-d', 'expected body'],

@@ -50,6 +50,14 @@ function echoWebsocket({ headers }: IncomingMessage, socket: Duplex): void {
   });
 }
 
+/** Node cannot parse a method that it does not know, so this answers with the request's first line. */
+function answerUnknownMethod(error: Error & { rawPacket?: Buffer }, socket: Duplex): void {
+  const line = String(error.rawPacket).split('\r')[0] ?? '';
+  socket.end(
+    `HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: ${line.length}\r\n\r\n${line}`,
+  );
+}
+
 /** Ends the stream with a status and a trailer of its own. */
 function echoStream(call: ServerDuplexStream<Buffer, Buffer>): void {
   const metadata = new Metadata();
@@ -64,6 +72,7 @@ createHttp2Server(serve).listen(9000);
 const shouldUpgradeCallback = ({ headers }: IncomingMessage) => headers.upgrade === 'websocket';
 createServer({ maxHeaderSize: 2 ** 20, keepAliveTimeout: 0, shouldUpgradeCallback }, serve)
   .on('upgrade', echoWebsocket)
+  .on('clientError', answerUnknownMethod)
   .listen(8080);
 const asIs = (bytes: Buffer) => bytes;
 const grpcServer = new Server();

@@ -238,13 +238,13 @@ bootstrap:
             upgrade_configs: [{upgrade_type: websocket}]
             http_protocol_options:
               enable_trailers: true
-              allow_custom_methods: true
               header_key_format:
                 stateful_formatter:
                   name: envoy.http.header_formatters.preserve_case
                   typed_config: {"@type": type.googleapis.com/envoy.extensions.http.header_formatters.preserve_case.v3.PreserveCaseFormatterConfig, forward_reason_phrase: true}
               accept_http_10: true
               default_host_for_http_10: localhost
+              allow_custom_methods: true
               ignore_http_11_upgrade: [{prefix: TLS/}]
             http2_protocol_options: {initial_stream_window_size: 393216, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
             proxy_100_continue: true
@@ -396,7 +396,7 @@ bootstrap:
         envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
           "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
           use_downstream_protocol_config:
-            http_protocol_options: {enable_trailers: true, allow_custom_methods: true, header_key_format: = strict/outbound/pooled#2/http_connection_manager/header_key_format}
+            http_protocol_options: {enable_trailers: true, header_key_format: = strict/outbound/pooled#2/http_connection_manager/header_key_format}
             http2_protocol_options: {initial_stream_window_size: 393216, initial_connection_window_size: 2147483647, max_concurrent_streams: 100}
           common_http_protocol_options: {max_headers_count: 1000, max_response_headers_kb: 1024}
       connection_pool_per_downstream_connection: true
@@ -574,7 +574,7 @@ served:
       upstream_connection_options: {tcp_keepalive: {keepalive_probes: 30, keepalive_time: 15, keepalive_interval: 5}}
   - name: 10.96.0.2:80/pool
     version: nu9bxaTB921J7Qny
-    sha256: 4d587898d360b6b5
+    sha256: d8c097e273df22c3
     resource:
       name: 10.96.0.2:80/pool
       type: STATIC
