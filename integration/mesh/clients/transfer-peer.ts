@@ -137,7 +137,10 @@ async function callHttp2(transfer: Transfer): Promise<string> {
     ...(transfer.version === 'gRPC' && { 'content-type': 'application/grpc', te: 'trailers' }),
   });
   let trailer = 'none';
-  stream.on('trailers', (trailers) => (trailer = String(trailers['grpc-status'])));
+  stream.on(
+    'trailers',
+    (trailers: http2.IncomingHttpHeaders) => (trailer = String(trailers['grpc-status'])),
+  );
   const [[headers]] = await Promise.all([
     once(stream, 'response') as Promise<[Record<string, string>]>,
     writeBody(stream, transfer.request).then(() => stream.end()),
