@@ -157,14 +157,6 @@ test('renderBootstrap matches a pattern as a prefix ending in a slash, and an ID
   ]);
 });
 
-test('renderBootstrap drains an inbound HTTP connection for its maximum duration, within 5 to 100 s', () => {
-  const drains = [1_000, 30_000, 3_600_000, 0].map((max_connection_duration_ms) => {
-    const inbound = [{ ...only, max_connection_duration_ms }];
-    return /drain_timeout: (.*)/.exec(renderBootstrap({ ...minimal, inbound }))?.[1];
-  });
-  assert.deepEqual(drains, ['5s', '30s', '100s', '100s']);
-});
-
 test('renderBootstrap puts the SDS cluster first, with HTTP/2 keepalive over the given socket', () => {
   const text = renderBootstrap({ ...minimal, socket_path: '/run/agent.sock' });
   const bootstrap = parse(text) as { static_resources: { clusters: unknown[] } };

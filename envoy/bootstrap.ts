@@ -19,11 +19,11 @@ import {
   type UpstreamOptions,
 } from './bootstrap-options.ts';
 import { applicationCluster, httpClusters, sdsCluster, upstreamCluster } from './clusters.ts';
+import { pauseCluster } from './early-answer.ts';
 import { inboundFilter, lifetimeOf, upstreamFilter } from './filters.ts';
 import { internalListeners } from './http-options.ts';
 import { socketAddress, typedConfig } from './messages.ts';
 import { outsideApiParts } from './outside-api.ts';
-import { upstreamIdleTimeout } from './prompt-close.ts';
 import { downstreamTls, tokenOrigin } from './tls-contexts.ts';
 import { maxResponseHeadersKb } from './transparent-http.ts';
 
@@ -69,6 +69,7 @@ export function buildBootstrap(options: BootstrapOptions, buildInbound = inbound
         sdsCluster(options),
         ...parts.flatMap((part) => part.clusters),
         ...apis.flatMap((api) => api.clusters),
+        pauseCluster,
       ],
       listeners: [...parts.map((part) => part.listener), ...apis.flatMap((api) => api.listeners)],
     },
@@ -147,7 +148,6 @@ function upstreamParts(options: BootstrapOptions, upstream: UpstreamOptions): Pa
   } satisfies Listener;
   if (upstream.protocol === 'tcp') return { listener, clusters: [cluster] };
   const clusters = httpClusters(cluster, {
-    idle_timeout: upstreamIdleTimeout,
     max_requests_per_connection: upstream.max_requests_per_connection,
     max_connection_duration: lifetimeOf(upstream),
   });

@@ -9,9 +9,9 @@ import type {
 } from '../proto/gen/envoy-config.js';
 import type { InboundOptions, UpstreamOptions } from './bootstrap-options.ts';
 import { grpcClusterName } from './clusters.ts';
+import { earlyAnswerFilter } from './early-answer.ts';
 import { routeSettings } from './http-options.ts';
 import { durationOf, extension } from './messages.ts';
-import { drainAfter, promptCloseFilter } from './prompt-close.ts';
 import { transparentSettings } from './transparent-http.ts';
 
 export const peerIdHeader = 'x-forwarded-client-cert';
@@ -27,11 +27,9 @@ export function inboundFilter(inbound: InboundOptions, name: string, cluster: st
   if (inbound.protocol === 'tcp') return tcpProxy(inbound, { stat_prefix: name, cluster });
   return manager(routesTo(cluster), {
     stat_prefix: name,
-    // Only this idle timeout ends the connection of a peer that has vanished.
-    ...transparentSettings({ idle_timeout: '3600s', max_connection_duration: lifetimeOf(inbound) }),
-    ...drainAfter(inbound.max_connection_duration_ms),
+    ...transparentSettings({ max_connection_duration: lifetimeOf(inbound) }),
     ...peerIdForwarding,
-    http_filters: [removePeerIdTrailer, promptCloseFilter, router],
+    http_filters: [earlyAnswerFilter, removePeerIdTrailer, router],
   });
 }
 
@@ -50,7 +48,7 @@ export function upstreamFilter(upstream: UpstreamOptions, name: string): Filter 
       stat_prefix: name,
       ...settings,
       upgrade_configs: [...(settings.upgrade_configs ?? []), { upgrade_type: tlsOffer }],
-      http_filters: [promptCloseFilter, router],
+      http_filters: [earlyAnswerFilter, router],
     },
   );
 }

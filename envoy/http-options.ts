@@ -65,9 +65,6 @@ export const http2ToServers: Http2ProtocolOptions = {
   max_concurrent_streams: 100,
 };
 
-/** 30 days, because an overload action can only shorten a timeout that is set. */
-export const never = '2592000s';
-
 /** The fields of every connection manager. Envoy 1.28 knows them all. */
 export const managerSettings: HttpConnectionManager = {
   // Watches and event streams are silent for longer than the default of five minutes.
@@ -75,13 +72,9 @@ export const managerSettings: HttpConnectionManager = {
   // Any caller can send headers before a policy sees its request, so their size and time are bounded.
   max_request_headers_kb: 128,
   request_headers_timeout: '10s',
-  // When it closes a connection, Envoy discards what it cannot write for this long: by default for
-  // one second, which cuts the end off slow downloads. With 0, a client that is still sending would
-  // get a reset instead of an early response, and a denied caller could hold its buffers for ever.
-  // `prompt-close.ts` deals with the drawbacks.
-  delayed_close_timeout: '60s',
-  // A request on an idle connection that Envoy has begun to close would hang for that long.
-  common_http_protocol_options: { idle_timeout: never },
+  // With any other value, Envoy discards the end of a response that it cannot write for that long. It
+  // also delays each close by it, as that of a websocket. `early-answer.ts` does this timeout's job.
+  delayed_close_timeout: '0s',
   server_header_transformation: 'PASS_THROUGH',
   upgrade_configs: [{ upgrade_type: 'websocket' }],
   // Health checks and nginx's `proxy_pass` speak HTTP/1.0.

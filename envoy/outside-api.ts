@@ -19,6 +19,7 @@ import type {
   RouteMatch,
   UpstreamsHttpHttpProtocolOptions,
 } from '../proto/gen/envoy-config.js';
+import { earlyAnswerFilter } from './early-answer.ts';
 import {
   http1FromClients,
   http2ToServers,
@@ -31,7 +32,6 @@ import { extension, socketAddress } from './messages.ts';
 import { linksFilter, linksSettings } from './outside-api-links.ts';
 import type { OutsideApi } from './outside-api-options.ts';
 import { tokenCheckRoute, tunnelTo } from './outside-api-tunnel.ts';
-import { promptCloseFilter } from './prompt-close.ts';
 import { httpOptions } from './transparent-http.ts';
 
 /** How long Envoy's start waits for a token. A pod must start without one. */
@@ -43,7 +43,7 @@ export interface TokenOrigin {
   readonly sds: ConfigSource;
 }
 
-/** Returns resources that need the bootstrap extension `internalListeners`. `clusterFields` are added to the cluster that dials the API. */
+/** Returns resources that need the bootstrap extension `internalListeners`, and `pauseCluster`. `clusterFields` are added to the cluster that dials the API. */
 export function outsideApiParts(api: OutsideApi, origin: TokenOrigin, clusterFields: Cluster = {}) {
   const name = `api_${api.name}`;
   const tunnel = tunnelTo(api, tunnelName(api));
@@ -120,12 +120,12 @@ function manager(api: OutsideApi, name: string, { spiffeId, sds }: TokenOrigin):
       ],
     },
     http_filters: [
+      earlyAnswerFilter,
       extension('filters.http.credential_injector', 'CredentialInjector', {
         overwrite: true,
         credential,
       }),
       ...(api.rewrite_links ? [linksFilter] : []),
-      promptCloseFilter,
       extension('filters.http.router', 'Router', { suppress_envoy_headers: true }),
     ],
     // It applies only to Envoy's own answers, and not to a 401 of the API.

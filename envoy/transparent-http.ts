@@ -42,7 +42,6 @@ export function transparentSettings(protocolOptions: HttpProtocolOptions): HttpC
     proxy_100_continue: true,
     http_protocol_options: transparentHttp1FromClients,
     common_http_protocol_options: {
-      ...managerSettings.common_http_protocol_options,
       max_headers_count: maxHeaders,
       ...protocolOptions,
     },

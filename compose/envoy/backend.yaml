@@ -111,6 +111,18 @@ static_resources:
               initial_stream_window_size: 393216
               initial_connection_window_size: 2147483647
               max_concurrent_streams: 100
+    - name: sigil+pause
+      circuit_breakers:
+        thresholds:
+          - max_retries: 2147483647
+      load_assignment:
+        cluster_name: sigil+pause
+        endpoints:
+          - lb_endpoints:
+              - endpoint:
+                  address:
+                    pipe:
+                      path: /dev/null
   listeners:
     - name: inbound_8443
       address:
@@ -175,11 +187,7 @@ static_resources:
                 stream_idle_timeout: 0s
                 max_request_headers_kb: 128
                 request_headers_timeout: 10s
-                delayed_close_timeout: 60s
-                common_http_protocol_options:
-                  idle_timeout: 3600s
-                  max_headers_count: 1000
-                  max_connection_duration: 600s
+                delayed_close_timeout: 0s
                 server_header_transformation: PASS_THROUGH
                 upgrade_configs:
                   - upgrade_type: websocket
@@ -199,7 +207,9 @@ static_resources:
                   initial_connection_window_size: 2147483647
                   max_concurrent_streams: 16384
                 proxy_100_continue: true
-                drain_timeout: 100s
+                common_http_protocol_options:
+                  max_headers_count: 1000
+                  max_connection_duration: 600s
                 forward_client_cert_details: SANITIZE_SET
                 set_current_client_cert_details:
                   uri: true
@@ -210,21 +220,32 @@ static_resources:
                       default_source_code:
                         inline_string: |-
                           function envoy_on_request(request)
-                            local trailers = request:trailers()
-                            if trailers then trailers:remove('x-forwarded-client-cert') end
+                            local info, headers = request:streamInfo(), request:headers()
+                            local length = tonumber(headers:get('content-length') or '')
+                            if info:protocol() == 'HTTP/2' or (not length and headers:get(':method') == 'GET') then return end
+                            info:dynamicMetadata():set('sigil.upload', 'pause_ms', length and length <= 65536 and 250 or 1000)
+                            for _ in request:bodyChunks() do end
+                            request:streamInfo():dynamicMetadata():set('sigil.upload', 'pause_ms', 0)
+                          end
+                          local function pause_ms(response)
+                            return (response:streamInfo():dynamicMetadata():get('sigil.upload') or {}).pause_ms or 0
+                          end
+                          function envoy_on_response(response)
+                            if pause_ms(response) == 0 then return end
+                            for _ in response:bodyChunks() do end
+                            local ms = pause_ms(response)
+                            if ms == 0 then return end
+                            response:httpCall('sigil+pause', { [':method'] = 'GET', [':path'] = '/', [':authority'] = 'pause',
+                              ['x-envoy-retry-on'] = 'connect-failure', ['x-envoy-max-retries'] = '99' }, '', ms)
                           end
                   - name: envoy.filters.http.lua
                     typed_config:
                       "@type": type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
                       default_source_code:
                         inline_string: |-
-                          function envoy_on_response(response)
-                            if response:streamInfo():protocol() == 'HTTP/2' then return end
-                            for _ in response:bodyChunks() do
-                              local info = response:streamInfo()
-                              if info.drainConnectionUponCompletion then info:drainConnectionUponCompletion() end
-                              return
-                            end
+                          function envoy_on_request(request)
+                            local trailers = request:trailers()
+                            if trailers then trailers:remove('x-forwarded-client-cert') end
                           end
                   - name: envoy.filters.http.router
                     typed_config:

@@ -113,7 +113,6 @@ static_resources:
           "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
           common_http_protocol_options:
             max_headers_count: 1000
-            idle_timeout: 90s
             max_requests_per_connection: 20
             max_connection_duration: 600s
           explicit_http_config:
@@ -197,7 +196,6 @@ static_resources:
           "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
           common_http_protocol_options:
             max_headers_count: 1000
-            idle_timeout: 90s
             max_requests_per_connection: 20
             max_connection_duration: 600s
           use_downstream_protocol_config:
@@ -213,6 +211,18 @@ static_resources:
               initial_stream_window_size: 393216
               initial_connection_window_size: 2147483647
               max_concurrent_streams: 100
+    - name: sigil+pause
+      circuit_breakers:
+        thresholds:
+          - max_retries: 2147483647
+      load_assignment:
+        cluster_name: sigil+pause
+        endpoints:
+          - lb_endpoints:
+              - endpoint:
+                  address:
+                    pipe:
+                      path: /dev/null
   listeners:
     - name: upstream_9001
       address:
@@ -228,10 +238,7 @@ static_resources:
                 stream_idle_timeout: 0s
                 max_request_headers_kb: 128
                 request_headers_timeout: 10s
-                delayed_close_timeout: 60s
-                common_http_protocol_options:
-                  idle_timeout: 2592000s
-                  max_headers_count: 1000
+                delayed_close_timeout: 0s
                 server_header_transformation: PASS_THROUGH
                 upgrade_configs:
                   - upgrade_type: websocket
@@ -252,19 +259,32 @@ static_resources:
                   initial_connection_window_size: 2147483647
                   max_concurrent_streams: 16384
                 proxy_100_continue: true
+                common_http_protocol_options:
+                  max_headers_count: 1000
                 http_filters:
                   - name: envoy.filters.http.lua
                     typed_config:
                       "@type": type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
                       default_source_code:
                         inline_string: |-
+                          function envoy_on_request(request)
+                            local info, headers = request:streamInfo(), request:headers()
+                            local length = tonumber(headers:get('content-length') or '')
+                            if info:protocol() == 'HTTP/2' or (not length and headers:get(':method') == 'GET') then return end
+                            info:dynamicMetadata():set('sigil.upload', 'pause_ms', length and length <= 65536 and 250 or 1000)
+                            for _ in request:bodyChunks() do end
+                            request:streamInfo():dynamicMetadata():set('sigil.upload', 'pause_ms', 0)
+                          end
+                          local function pause_ms(response)
+                            return (response:streamInfo():dynamicMetadata():get('sigil.upload') or {}).pause_ms or 0
+                          end
                           function envoy_on_response(response)
-                            if response:streamInfo():protocol() == 'HTTP/2' then return end
-                            for _ in response:bodyChunks() do
-                              local info = response:streamInfo()
-                              if info.drainConnectionUponCompletion then info:drainConnectionUponCompletion() end
-                              return
-                            end
+                            if pause_ms(response) == 0 then return end
+                            for _ in response:bodyChunks() do end
+                            local ms = pause_ms(response)
+                            if ms == 0 then return end
+                            response:httpCall('sigil+pause', { [':method'] = 'GET', [':path'] = '/', [':authority'] = 'pause',
+                              ['x-envoy-retry-on'] = 'connect-failure', ['x-envoy-max-retries'] = '99' }, '', ms)
                           end
                   - name: envoy.filters.http.router
                     typed_config:

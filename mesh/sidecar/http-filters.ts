@@ -1,8 +1,8 @@
 /** Builds the filter that reads the requests on a port of `sigil/http-ports`. It authorizes each, and tells the application who called. */
+import { earlyAnswerFilter } from '../../envoy/early-answer.ts';
 import { peerIdHeader } from '../../envoy/filters.ts';
 import { routeSettings } from '../../envoy/http-options.ts';
 import type { Extension } from '../../envoy/messages.ts';
-import { promptCloseFilter } from '../../envoy/prompt-close.ts';
 import type {
   Duration,
   FilterStateMatcher,
@@ -46,8 +46,8 @@ export function httpManager(options: HttpOptions): Extension {
       virtual_hosts: [{ name: 'application', domains: ['*'], routes: routes(waitsForPolicy) }],
     },
     http_filters: [
+      earlyAnswerFilter,
       closingFilter(),
-      promptCloseFilter,
       servedFilter(sidecar.filters.httpPolicy, fetchTimeout, beforePolicies),
       extension('filters.http.header_mutation', 'HeaderMutation', {
         mutations: {

@@ -1,5 +1,5 @@
 /** Adds to the settings of `envoy/transparent-http.ts` what needs the mesh's own version of Envoy. */
-import { http1FromClients, http2ToServers, never } from '../../envoy/http-options.ts';
+import { http1FromClients, http2ToServers } from '../../envoy/http-options.ts';
 import { typedConfig, type Extension } from '../../envoy/messages.ts';
 import {
   httpOptions,
@@ -24,7 +24,7 @@ export function transparentManager(
   protocolOptions: HttpProtocolOptions = {},
 ): Extension {
   return extension('filters.network.http_connection_manager', 'HttpConnectionManager', {
-    ...transparentSettings(protocolOptions),
+    ...transparentSettings({ idle_timeout: never, ...protocolOptions }),
     stream_flush_timeout: never,
     generate_request_id: false,
     http_protocol_options: { ...transparentHttp1FromClients, ...http1FromClients },
@@ -70,3 +70,6 @@ export const closeIdleConnections: { monitor: Extension; action: OverloadAction 
     }),
   },
 };
+
+/** 30 days, because `closeIdleConnections` can only shorten a timeout that is set. */
+const never = '2592000s';

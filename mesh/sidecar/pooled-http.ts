@@ -2,9 +2,9 @@
  * Builds the calling side of a Service port in `sigil/pooled-http-ports`. The sidecar reads the application's requests, and
  * sends them over a pool of kept mTLS connections to the address that the application dialled. So kube-proxy still chooses the pod.
  */
+import { earlyAnswerFilter } from '../../envoy/early-answer.ts';
 import { routeSettings } from '../../envoy/http-options.ts';
 import { socketAddress, type Extension } from '../../envoy/messages.ts';
-import { promptCloseFilter } from '../../envoy/prompt-close.ts';
 import type {
   AccessLog,
   Cluster,
@@ -56,7 +56,7 @@ export function poolingManager(accessLogs: readonly AccessLog[]): Extension {
         { name: 'pool', domains: ['*'], routes: [{ match: { prefix: '/' }, route }] },
       ],
     },
-    http_filters: [promptCloseFilter, router],
+    http_filters: [earlyAnswerFilter, router],
     access_log: accessLogs,
     // Ends an HTTP/1 connection only by a header of a response, so that no request meets the close.
     http1_safe_max_connection_duration: true,

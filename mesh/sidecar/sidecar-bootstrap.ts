@@ -2,6 +2,7 @@
  * Builds the static configuration of an injected Envoy. It does not depend on the cluster: the agent serves
  * destinations and grants (`mesh/xds`), and the rules (`mesh/cni`) choose by port how a connection is treated.
  */
+import { pauseCluster } from '../../envoy/early-answer.ts';
 import { internalListeners } from '../../envoy/http-options.ts';
 import { durationOf, type Extension } from '../../envoy/messages.ts';
 import { outsideApiParts, tokenFetchTimeoutMs } from '../../envoy/outside-api.ts';
@@ -103,6 +104,7 @@ function staticResources(
     staticCluster(sidecar.clusters.agent, { pipe: { path: socketPath } }, speaksHttp2()),
     internalCluster(sidecar.grants),
     passthroughCluster(),
+    pauseCluster,
     ...applicationClusters(hasIpv6),
     ...status.clusters,
     ...apis.flatMap((api) => api.clusters),

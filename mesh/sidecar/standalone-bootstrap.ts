@@ -15,7 +15,6 @@ import { applicationCluster } from '../../envoy/clusters.ts';
 import { lifetimeOf, peerIdForwarding } from '../../envoy/filters.ts';
 import { internalListeners, limits } from '../../envoy/http-options.ts';
 import { durationOf, type Extension } from '../../envoy/messages.ts';
-import { drainAfter } from '../../envoy/prompt-close.ts';
 import { downstreamTls } from '../../envoy/tls-contexts.ts';
 import type { Bootstrap, FilterChain } from '../../proto/gen/envoy-config.js';
 import { federatedCaller, stateForGrants, stateKeys } from './call-state.ts';
@@ -98,11 +97,7 @@ function proxyToGrants(
   return httpManager({
     fetchTimeout: durationOf(options.initial_fetch_timeout_ms),
     waitsForPolicy: true,
-    fields: {
-      stat_prefix: name,
-      ...peerIdForwarding,
-      ...drainAfter(inbound.max_connection_duration_ms),
-    },
+    fields: { stat_prefix: name, ...peerIdForwarding },
     protocolOptions: { max_connection_duration: lifetime },
   });
 }

@@ -8,11 +8,11 @@ import { connect, type AddressInfo, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { after, test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
+import { promisify } from 'node:util';
 import { renderBootstrap } from '../../../envoy/bootstrap.ts';
 import { freePort } from '../../../testkit/network/free-port.ts';
 import { startAgent } from '../../harness/agent.ts';
 import { envoyUnderOwnName, startEnvoy } from '../../harness/envoy.ts';
-import { eventually, when } from '../../harness/poll.ts';
 import { startServer } from '../../harness/server.ts';
 import { register } from '../../harness/sidecar-pair.ts';
 import { Workspace } from '../../harness/workspace.ts';
@@ -28,16 +28,27 @@ const [cert, key] = ['svid.pem', 'key.pem'].map((name) => readFileSync(workspace
 
 /** The paths of all requests that the application has got. */
 const paths: string[] = [];
-const application = createServer({ keepAliveTimeout: 0 }, (incoming, response) => {
-  paths.push(incoming.url ?? '');
-  void text(incoming).then(() => {
-    response.end(JSON.stringify({ headers: incoming.headers, trailers: incoming.trailers }));
-  });
+const shouldUpgradeCallback = ({ url }: IncomingMessage) => url === '/websocket';
+const application = createServer(
+  { keepAliveTimeout: 0, shouldUpgradeCallback },
+  (incoming, response) => {
+    paths.push(incoming.url ?? '');
+    if (incoming.url?.startsWith('/early')) {
+      response.statusCode = 401;
+      return void response.end(incoming.url.slice('/early'.length));
+    }
+    void text(incoming).then(() => {
+      response.end(JSON.stringify({ headers: incoming.headers, trailers: incoming.trailers }));
+    });
+  },
+);
+application.on('upgrade', ({ url }: IncomingMessage, socket: Socket) => {
+  const accept = 'HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: websocket';
+  socket.end(`${accept}\r\n\r\n${url}`);
 });
 await once(application.listen(0, '127.0.0.1').unref(), 'listening');
 const ports = {
   inbound: await freePort(),
-  brief: await freePort(),
   http: await freePort(),
   tcp: await freePort(),
   spreadHttp: await freePort(),
@@ -55,10 +66,7 @@ const { admin } = await startEnvoy(
   {
     node_id: 'web',
     socket_path: agent.socketPath,
-    inbound: [
-      { ...inbound, port: ports.inbound },
-      { ...inbound, port: ports.brief, name: 'brief', max_connection_duration_ms: 1_000 },
-    ],
+    inbound: [{ ...inbound, port: ports.inbound }],
     upstreams: [
       { ...upstream, port: ports.http },
       { ...upstream, port: ports.tcp, protocol: 'tcp' },
@@ -141,13 +149,27 @@ test("an offer of TLS reaches the application as an ordinary request, which is i
   assert.ok(paths.includes('/offer'));
 });
 
-test('a connection that has reached its maximum duration answers one more request, and says that it closes', async () => {
-  const socket = connectAsPeer(ports.brief);
-  const get = 'GET / HTTP/1.1\r\nhost: a\r\n\r\n';
-  assert.doesNotMatch(await exchange(socket, get), /connection: close/i);
-  await eventually('the duration is reached', async () =>
-    when((await admin.sum('brief.downstream_cx_max_duration_reached')) > 0),
-  );
-  assert.match(await exchange(socket, get), /^HTTP\/1.1 200 .*connection: close/is);
-  socket.destroy();
-});
+test(
+  "a server's close of a websocket reaches the client, after the last bytes",
+  { timeout: 20_000 },
+  async () => {
+    const socket = connect(ports.http, '127.0.0.1');
+    socket.write(
+      'GET /websocket HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n',
+    );
+    assert.match(await text(socket), /^HTTP\/1.1 101 .*\/websocket$/s);
+  },
+);
+
+for (const path of ['/early', '/early-with-a-body']) {
+  test(`a client that writes a whole upload before it reads gets the answer to ${path}`, async () => {
+    for (const bytes of [30_000, 300_000, 8_000_000]) {
+      const socket = connect(ports.http, '127.0.0.1').pause();
+      socket.write(`POST ${path} HTTP/1.1\r\nhost: a\r\ncontent-length: ${bytes}\r\n\r\n`);
+      for (let sent = 0; sent < bytes; sent += 10_000)
+        await promisify<Buffer>(socket.write.bind(socket))(Buffer.alloc(10_000));
+      assert.match(String(await once(socket.resume(), 'data')), /^HTTP\/1.1 401 /);
+      socket.destroy();
+    }
+  });
+}

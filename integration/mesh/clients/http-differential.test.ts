@@ -62,7 +62,8 @@ async function runProgram({ client, host }: Ends, command: string[], lines: read
 const http2 = '--http2-prior-knowledge';
 const curlCases = [
   ['/'],
-  ['/', '--http1.0'],
+  // The version of the answer differs.
+  ['/', '--http1.0', '-w', ' %{http_code} %header{x-answer}'],
   ['/', '-X', 'PUBLISH'],
   ['/', '--http2'],
   ['/', '-H', 'Transfer-Encoding: chunked', '-d', 'chunked body'],

@@ -136,8 +136,7 @@ for (const [what, load, callers, each] of [
 ] as const)
   test(
     `a sidecar serves allowed callers and frees its memory while a denied caller keeps ${what}`,
-    // A sidecar waits a minute for a client to close.
-    { timeout: timeout + 60_000 },
+    { timeout },
     async (t) => {
       const { api, web, service } = await startPair(t, 'an HTTP port');
       const { pod: denied } = await startPod(t, 'stranger');

@@ -6,7 +6,13 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { after, before, suite, test } from 'node:test';
 import { Lab } from '../lab.ts';
-import { noBody, pausedDownloads, randomTransfers, type Transfer } from './transfer-cases.ts';
+import {
+  noBody,
+  pausedDownloads,
+  randomTransfers,
+  type Body,
+  type Transfer,
+} from './transfer-cases.ts';
 import { startWays, ways, type AllEnds, type Ends } from './ways.ts';
 
 const lab = new Lab();
@@ -28,7 +34,7 @@ after(() => lab.stop());
 
 async function play({ client, host }: Ends, transfers: readonly Transfer[]): Promise<string[]> {
   const child = client.spawn(...peer, 'call', host, String(port));
-  child.stderr.pipe(process.stderr);
+  child.stderr.on('data', (part: Buffer) => process.stderr.write(part));
   child.stdin.end(JSON.stringify(transfers));
   return (await json(child.stdout)) as string[];
 }
@@ -56,11 +62,16 @@ for (const seed of [firstSeed, firstSeed + 1, firstSeed + 2])
     assertSameAsDirect(randomTransfers(seed, 50)));
 
 test('every way delivers an early answer to a client that is still sending', () => {
-  const uploads = [1_000, 100_000, 200_000].flatMap((bytes) =>
-    [{}, { pauseAfterBytes: 0, pauseMs: 2_500 }].map((writer): Transfer => ({
+  const answers: Body[] = [
+    noBody,
+    { bytes: 2, framing: 'length' },
+    { bytes: 2, framing: 'chunks' },
+  ];
+  const uploads = [1_000, 60_000, 300_000, 3_000_000].flatMap((bytes) =>
+    answers.map((response): Transfer => ({
       version: '1.1',
-      request: { bytes, framing: 'length', writer },
-      response: noBody,
+      request: { bytes, framing: 'length', writer: { pauseAfterBytes: 0, pauseMs: 20 } },
+      response,
       isEarly: true,
     })),
   );
@@ -68,8 +79,8 @@ test('every way delivers an early answer to a client that is still sending', () 
 });
 
 suite('over time', { concurrency: true }, () => {
-  test('every way delivers the end of a response to a reader that pauses for 45 s', () =>
-    assertSameAsDirect(pausedDownloads(45_000)));
+  test('every way delivers the end of a response to a reader that pauses for 65 s', () =>
+    assertSameAsDirect(pausedDownloads(65_000)));
 
   test('every way fails a response that the server breaks off, without a long wait', () => {
     const downloads = (['length', 'chunks'] as const).flatMap((framing) =>

@@ -34,7 +34,11 @@ const calls: Record<string, () => Promise<void>> = {
       console.log(data);
     }
     socket.close(4_000, 'enough');
-    const [{ code, wasClean }] = (await once(socket, 'close')) as [Record<string, unknown>];
+    // The client waits for the server's TCP close, which a sidecar must not hold back.
+    const signal = AbortSignal.timeout(20_000);
+    const [{ code, wasClean }] = (await once(socket, 'close', { signal })) as [
+      Record<string, unknown>,
+    ];
     console.log(code, wasClean);
   },
   async trailers() {
@@ -43,7 +47,8 @@ const calls: Record<string, () => Promise<void>> = {
     upload.addTrailers({ 'X-Sum': '42' });
     const [response] = (await once(upload.end(), 'response')) as [IncomingMessage];
     await text(response);
-    console.log(response.rawTrailers);
+    // A sidecar writes the names of trailers in lower case.
+    console.log(response.rawTrailers.join().toLowerCase());
   },
 };
 

@@ -10,6 +10,7 @@ import { connect, createServer } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { noise } from '../../../testkit/random.ts';
 import type { Body, Pace, Transfer } from './transfer-cases.ts';
 
@@ -27,13 +28,13 @@ async function keepPace(pace: Pace | undefined, from: number, to: number): Promi
   if (stepMs !== undefined) await sleep((stepMs * (to - from)) / stepBytes);
 }
 
+/** Pauses only before a part, so that the caller can end the stream together with the last one. */
 async function writeBody(stream: Writable, { bytes, writer }: Body): Promise<void> {
   for (let sent = 0; sent < bytes; sent += block.length) {
     const part = block.subarray(0, bytes - sent);
-    await new Promise((resolve, reject) => {
-      stream.write(part, (error) => (error ? reject(error) : resolve(undefined)));
-    });
     await keepPace(writer, sent, sent + part.length);
+    if (sent + part.length === bytes) return void stream.write(part);
+    await promisify<Buffer>(stream.write.bind(stream))(part);
   }
 }
 
@@ -55,7 +56,10 @@ async function answer(request: http.IncomingMessage, response: http.ServerRespon
   const query = request.url?.split('?')[1];
   if (query === undefined) return void response.end();
   const transfer = JSON.parse(decodeURIComponent(query)) as Transfer;
-  if (transfer.isEarly) return void response.writeHead(401).end('no');
+  if (transfer.isEarly) {
+    response.writeHead(401, lengthOf(transfer.response));
+    return void response.end(block.subarray(0, transfer.response.bytes));
+  }
   const received = await readBody(request, transfer.request);
   const closes = transfer.closedBy === 'server' || transfer.response.framing === 'close';
   if (transfer.response.framing === 'close') response.removeHeader('transfer-encoding');
@@ -63,7 +67,8 @@ async function answer(request: http.IncomingMessage, response: http.ServerRespon
   response.writeHead(200, { 'x-received': received, ...lengthOf(transfer.response) });
   if (transfer.isBrokenOff) {
     await writeBody(response, { ...transfer.response, bytes: transfer.response.bytes / 2 });
-    return void request.socket.end();
+    // Node hands a response's writes to its socket in the next tick.
+    return void setImmediate(() => request.socket.end());
   }
   await writeBody(response, transfer.response);
   if (transfer.version === 'gRPC') response.addTrailers({ 'grpc-status': '0' });
@@ -124,6 +129,7 @@ async function callWithoutReading(transfer: Transfer): Promise<string> {
   const headers = `host: api\r\ncontent-length: ${transfer.request.bytes}`;
   socket.write(`POST ${pathOf(transfer)} HTTP/1.1\r\n${headers}\r\n\r\n`);
   await writeBody(socket, transfer.request);
+  await promisify<string>(socket.write.bind(socket))('');
   const [head] = (await once(socket.resume(), 'data')) as [Buffer];
   return head.toString('latin1', 9, 12);
 }
@@ -152,8 +158,8 @@ async function callHttp2(transfer: Transfer): Promise<string> {
 async function call(transfer: Transfer): Promise<string> {
   const byVersion = { '1.0': callHttp10, '1.1': callHttp11, '2': callHttp2, gRPC: callHttp2 };
   const result = (transfer.isEarly ? callWithoutReading : byVersion[transfer.version])(transfer);
-  // Shorter than the delayed close of a sidecar, for which a client must not have to wait.
-  const patience = transfer.isBrokenOff ? [sleep(40_000, 'still open')] : [];
+  // A sidecar must pass the close on, and not wait for its client.
+  const patience = transfer.isBrokenOff ? [sleep(20_000, 'still open')] : [];
   return Promise.race([result.catch(() => 'failed'), ...patience]);
 }
 

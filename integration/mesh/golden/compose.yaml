@@ -59,6 +59,7 @@ bootstrap:
       typed_extension_protocol_options: = strict/sigil_agent/typed_extension_protocol_options
     - = strict/grants
     - = strict/passthrough
+    - = strict/sigil+pause
     - = strict/application
     - name: application_as_client
       type: ORIGINAL_DST

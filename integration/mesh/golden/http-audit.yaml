@@ -41,13 +41,13 @@ bootstrap:
             stream_idle_timeout: 0s
             max_request_headers_kb: 128
             request_headers_timeout: 10s
-            delayed_close_timeout: 60s
-            common_http_protocol_options: {idle_timeout: 2592000s, max_headers_count: 1000}
+            delayed_close_timeout: 0s
             server_header_transformation: PASS_THROUGH
             upgrade_configs: [{upgrade_type: websocket}]
             http_protocol_options: = strict/outbound/pooled#2/http_connection_manager/http_protocol_options
             http2_protocol_options: {initial_stream_window_size: 393216, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
             proxy_100_continue: true
+            common_http_protocol_options: {max_headers_count: 1000, idle_timeout: 2592000s}
             stream_flush_timeout: 2592000s
             generate_request_id: false
             stat_prefix: in_http
@@ -62,8 +62,8 @@ bootstrap:
                   route: {cluster: unrestricted, timeout: 0s, retry_policy: {retry_on: "connect-failure,refused-stream,reset-before-request", num_retries: 10}}
                 - = http-policy/inbound/mesh 8080/http_connection_manager/application/routes.1
             http_filters:
-            - = http-policy/inbound/mesh 8080/http_connection_manager/lua
             - = strict/outbound/pooled#2/http_connection_manager/lua
+            - = http-policy/inbound/mesh 8080/http_connection_manager/lua
             - name: http_policy
               config_discovery:
                 config_source: = permissive/lds_config

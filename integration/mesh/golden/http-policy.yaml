@@ -44,13 +44,13 @@ bootstrap:
             stream_idle_timeout: 0s
             max_request_headers_kb: 128
             request_headers_timeout: 10s
-            delayed_close_timeout: 60s
-            common_http_protocol_options: {idle_timeout: 2592000s, max_headers_count: 1000}
+            delayed_close_timeout: 0s
             server_header_transformation: PASS_THROUGH
             upgrade_configs: [{upgrade_type: websocket}]
             http_protocol_options: = strict/outbound/pooled#2/http_connection_manager/http_protocol_options
             http2_protocol_options: {initial_stream_window_size: 393216, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
             proxy_100_continue: true
+            common_http_protocol_options: {max_headers_count: 1000, idle_timeout: 2592000s}
             stream_flush_timeout: 2592000s
             generate_request_id: false
             stat_prefix: in_http
@@ -65,6 +65,7 @@ bootstrap:
                 - match: {prefix: /}
                   route: {cluster: grants, timeout: 0s, retry_policy: {retry_on: "connect-failure,refused-stream,reset-before-request", num_retries: 10}}
             http_filters:
+            - = strict/outbound/pooled#2/http_connection_manager/lua
             - name: envoy.filters.http.lua
               typed_config:
                 "@type": type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
@@ -75,7 +76,6 @@ bootstrap:
                     response:streamInfo():drainConnectionUponCompletion()
                     end
                     end
-            - = strict/outbound/pooled#2/http_connection_manager/lua
             - name: http_policy
               config_discovery: {config_source: = strict/lds_config, type_urls: [type.googleapis.com/envoy.extensions.filters.http.rbac.v3.RBAC]}
             - name: envoy.filters.http.header_mutation

@@ -26,8 +26,7 @@ bootstrap:
             stream_idle_timeout: 0s
             max_request_headers_kb: 128
             request_headers_timeout: 10s
-            delayed_close_timeout: 60s
-            common_http_protocol_options: {idle_timeout: 2592000s}
+            delayed_close_timeout: 0s
             server_header_transformation: PASS_THROUGH
             upgrade_configs: [{upgrade_type: websocket}]
             http_protocol_options: {accept_http_10: true, default_host_for_http_10: localhost, ignore_http_11_upgrade: [{prefix: TLS/}]}
@@ -58,6 +57,7 @@ bootstrap:
                     retry_policy: {retry_on: "connect-failure,refused-stream,reset-before-request", num_retries: 10}
                     cluster: api_billing
             http_filters:
+            - = strict/outbound/pooled#2/http_connection_manager/lua
             - name: envoy.filters.http.credential_injector
               typed_config:
                 "@type": type.googleapis.com/envoy.extensions.filters.http.credential_injector.v3.CredentialInjector
@@ -78,7 +78,6 @@ bootstrap:
                             initial_metadata: [{key: sigil-destination, value: api.example.com}]
                     header: authorization
                     header_value_prefix: "Bearer "
-            - = strict/outbound/pooled#2/http_connection_manager/lua
             - = strict/outbound/pooled#2/http_connection_manager/router
             local_reply_config:
               mappers:
@@ -118,8 +117,7 @@ bootstrap:
             stream_idle_timeout: 0s
             max_request_headers_kb: 128
             request_headers_timeout: 10s
-            delayed_close_timeout: 60s
-            common_http_protocol_options: {idle_timeout: 2592000s}
+            delayed_close_timeout: 0s
             server_header_transformation: PASS_THROUGH
             upgrade_configs: [{upgrade_type: websocket}]
             http_protocol_options: {accept_http_10: true, default_host_for_http_10: localhost, ignore_http_11_upgrade: [{prefix: TLS/}]}
@@ -150,6 +148,7 @@ bootstrap:
                     retry_policy: {retry_on: "connect-failure,refused-stream,reset-before-request", num_retries: 10}
                     cluster: api_mail
             http_filters:
+            - = strict/outbound/pooled#2/http_connection_manager/lua
             - name: envoy.filters.http.credential_injector
               typed_config:
                 "@type": type.googleapis.com/envoy.extensions.filters.http.credential_injector.v3.CredentialInjector
@@ -170,7 +169,6 @@ bootstrap:
                             initial_metadata: [{key: sigil-destination, value: api.example.com:8443}]
                     header: x-api-key
                     header_value_prefix: ""
-            - = strict/outbound/pooled#2/http_connection_manager/lua
             - = strict/outbound/pooled#2/http_connection_manager/router
             local_reply_config: = outside-apis/api_billing/http_connection_manager/local_reply_config
             access_log:
@@ -196,6 +194,7 @@ bootstrap:
     - = strict/sigil_agent
     - = strict/grants
     - = strict/passthrough
+    - = strict/sigil+pause
     - = strict/application
     - = strict/application_as_client
     - {name: admin, load_assignment: {cluster_name: admin, endpoints: [{lb_endpoints: [{endpoint: {address: {pipe: {path: "@sigil-proxy"}}}}]}]}}

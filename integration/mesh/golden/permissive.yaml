@@ -172,6 +172,7 @@ bootstrap:
     - = strict/sigil_agent
     - = strict/grants
     - = strict/passthrough
+    - = strict/sigil+pause
     - = strict/application
     - = strict/application_as_client
     - {name: admin, load_assignment: {cluster_name: admin, endpoints: [{lb_endpoints: [{endpoint: {address: {pipe: {path: "@sigil-proxy"}}}}]}]}}

@@ -232,8 +232,7 @@ bootstrap:
             stream_idle_timeout: 0s
             max_request_headers_kb: 128
             request_headers_timeout: 10s
-            delayed_close_timeout: 60s
-            common_http_protocol_options: {idle_timeout: 2592000s, max_headers_count: 1000, max_connection_duration: 60s}
+            delayed_close_timeout: 0s
             server_header_transformation: PASS_THROUGH
             upgrade_configs: [{upgrade_type: websocket}]
             http_protocol_options:
@@ -248,6 +247,7 @@ bootstrap:
               ignore_http_11_upgrade: [{prefix: TLS/}]
             http2_protocol_options: {initial_stream_window_size: 393216, initial_connection_window_size: 2147483647, max_concurrent_streams: 16384}
             proxy_100_continue: true
+            common_http_protocol_options: {max_headers_count: 1000, idle_timeout: 2592000s, max_connection_duration: 60s}
             stream_flush_timeout: 2592000s
             generate_request_id: false
             stat_prefix: out_http
@@ -271,13 +271,24 @@ bootstrap:
                 "@type": type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
                 default_source_code:
                   inline_string: |-
+                    function envoy_on_request(request)
+                      local info, headers = request:streamInfo(), request:headers()
+                      local length = tonumber(headers:get('content-length') or '')
+                      if info:protocol() == 'HTTP/2' or (not length and headers:get(':method') == 'GET') then return end
+                      info:dynamicMetadata():set('sigil.upload', 'pause_ms', length and length <= 65536 and 250 or 1000)
+                      for _ in request:bodyChunks() do end
+                      request:streamInfo():dynamicMetadata():set('sigil.upload', 'pause_ms', 0)
+                    end
+                    local function pause_ms(response)
+                      return (response:streamInfo():dynamicMetadata():get('sigil.upload') or {}).pause_ms or 0
+                    end
                     function envoy_on_response(response)
-                      if response:streamInfo():protocol() == 'HTTP/2' then return end
-                      for _ in response:bodyChunks() do
-                        local info = response:streamInfo()
-                        if info.drainConnectionUponCompletion then info:drainConnectionUponCompletion() end
-                        return
-                      end
+                      if pause_ms(response) == 0 then return end
+                      for _ in response:bodyChunks() do end
+                      local ms = pause_ms(response)
+                      if ms == 0 then return end
+                      response:httpCall('sigil+pause', { [':method'] = 'GET', [':path'] = '/', [':authority'] = 'pause',
+                        ['x-envoy-retry-on'] = 'connect-failure', ['x-envoy-max-retries'] = '99' }, '', ms)
                     end
             - name: envoy.filters.http.router
               typed_config: {"@type": type.googleapis.com/envoy.extensions.filters.http.router.v3.Router, suppress_envoy_headers: true}
@@ -415,6 +426,9 @@ bootstrap:
       circuit_breakers: {thresholds: [{max_connections: 2147483647, max_pending_requests: 2147483647, max_requests: 2147483647, max_retries: 2147483647}]}
       upstream_bind_config: {socket_options: [{level: 1, name: 12, int_value: 5}]}
       upstream_connection_options: {tcp_keepalive: {keepalive_time: 15, keepalive_interval: 5, keepalive_probes: 30}}
+    - name: sigil+pause
+      circuit_breakers: {thresholds: [{max_retries: 2147483647}]}
+      load_assignment: {cluster_name: sigil+pause, endpoints: [{lb_endpoints: [{endpoint: {address: {pipe: {path: /dev/null}}}}]}]}
     - name: application
       type: ORIGINAL_DST
       lb_policy: CLUSTER_PROVIDED
