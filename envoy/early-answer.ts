@@ -6,7 +6,7 @@
  * answer for a moment, during which Envoy reads and discards the rest of the request.
  */
 import type { Cluster } from '../proto/gen/envoy-config.js';
-import { unlimited } from './http-options.ts';
+import { limits } from './http-options.ts';
 import { extension } from './messages.ts';
 
 /** No name in a bootstrap's options can have a plus sign, so this one is free. */
@@ -18,7 +18,7 @@ const pause = 'sigil+pause';
  */
 export const pauseCluster: Cluster = {
   name: pause,
-  circuit_breakers: { thresholds: [{ max_retries: unlimited }] },
+  ...limits,
   load_assignment: {
     cluster_name: pause,
     endpoints: [{ lb_endpoints: [{ endpoint: { address: { pipe: { path: '/dev/null' } } } }] }],
@@ -47,7 +47,7 @@ function envoy_on_response(response)
     ['x-envoy-retry-on'] = 'connect-failure', ['x-envoy-max-retries'] = '99' }, '', ms)
 end`;
 
-/** Must be the first filter, so that it also sees a request that another one answers. */
+/** Must be the first filter, to see a request that another one answers. Every pod holds the script, so it loses its indentation. */
 export const earlyAnswerFilter = extension('filters.http.lua', 'Lua', {
-  default_source_code: { inline_string: script },
+  default_source_code: { inline_string: script.replaceAll(/^ +/gm, '') },
 });

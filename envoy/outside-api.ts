@@ -191,7 +191,11 @@ function cluster(
     name,
     connect_timeout: '30s',
     ...limits,
-    load_assignment: { cluster_name: name, endpoints: [{ lb_endpoints: [{ endpoint }] }] },
+    // Equal in both clusters of an API, so that a pod's bootstrap holds it once.
+    load_assignment: {
+      cluster_name: tunnelName(api),
+      endpoints: [{ lb_endpoints: [{ endpoint }] }],
+    },
     ...httpOptions(protocol),
     transport_socket: extension('transport_sockets.tls', 'UpstreamTlsContext', {
       sni: host,

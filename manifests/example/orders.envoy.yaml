@@ -111,9 +111,13 @@ static_resources:
               initial_connection_window_size: 2147483647
               max_concurrent_streams: 100
     - name: sigil+pause
+      per_connection_buffer_limit_bytes: 131072
       circuit_breakers:
         thresholds:
-          - max_retries: 2147483647
+          - max_connections: 2147483647
+            max_pending_requests: 2147483647
+            max_requests: 2147483647
+            max_retries: 2147483647
       load_assignment:
         cluster_name: sigil+pause
         endpoints:
@@ -219,23 +223,23 @@ static_resources:
                       default_source_code:
                         inline_string: |-
                           function envoy_on_request(request)
-                            local info, headers = request:streamInfo(), request:headers()
-                            local length = tonumber(headers:get('content-length') or '')
-                            if info:protocol() == 'HTTP/2' or (not length and headers:get(':method') == 'GET') then return end
-                            info:dynamicMetadata():set('sigil.upload', 'pause_ms', length and length <= 65536 and 250 or 1000)
-                            for _ in request:bodyChunks() do end
-                            request:streamInfo():dynamicMetadata():set('sigil.upload', 'pause_ms', 0)
+                          local info, headers = request:streamInfo(), request:headers()
+                          local length = tonumber(headers:get('content-length') or '')
+                          if info:protocol() == 'HTTP/2' or (not length and headers:get(':method') == 'GET') then return end
+                          info:dynamicMetadata():set('sigil.upload', 'pause_ms', length and length <= 65536 and 250 or 1000)
+                          for _ in request:bodyChunks() do end
+                          request:streamInfo():dynamicMetadata():set('sigil.upload', 'pause_ms', 0)
                           end
                           local function pause_ms(response)
-                            return (response:streamInfo():dynamicMetadata():get('sigil.upload') or {}).pause_ms or 0
+                          return (response:streamInfo():dynamicMetadata():get('sigil.upload') or {}).pause_ms or 0
                           end
                           function envoy_on_response(response)
-                            if pause_ms(response) == 0 then return end
-                            for _ in response:bodyChunks() do end
-                            local ms = pause_ms(response)
-                            if ms == 0 then return end
-                            response:httpCall('sigil+pause', { [':method'] = 'GET', [':path'] = '/', [':authority'] = 'pause',
-                              ['x-envoy-retry-on'] = 'connect-failure', ['x-envoy-max-retries'] = '99' }, '', ms)
+                          if pause_ms(response) == 0 then return end
+                          for _ in response:bodyChunks() do end
+                          local ms = pause_ms(response)
+                          if ms == 0 then return end
+                          response:httpCall('sigil+pause', { [':method'] = 'GET', [':path'] = '/', [':authority'] = 'pause',
+                          ['x-envoy-retry-on'] = 'connect-failure', ['x-envoy-max-retries'] = '99' }, '', ms)
                           end
                   - name: envoy.filters.http.lua
                     typed_config:

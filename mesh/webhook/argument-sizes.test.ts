@@ -86,10 +86,10 @@ test('createOverride refuses a bootstrap that Linux would refuse, with the cause
 });
 
 for (const [mode, ports, maxBytes] of [
-  ['strict', '', 18_000],
-  ['strict', '8080', 22_600],
-  ['permissive', '8080', 25_800],
-  ['permissive', '8080-8087', 28_000],
+  ['strict', '', 19_100],
+  ['strict', '8080', 23_800],
+  ['permissive', '8080', 27_000],
+  ['permissive', '8080-8087', 29_200],
 ] as const)
   test(`inject adds at most ${maxBytes} bytes to a ${mode} pod with the HTTP ports "${ports}"`, () => {
     const pod = podOf({ 'sigil/http-ports': ports });

@@ -202,9 +202,7 @@ bootstrap:
       connect_timeout: 30s
       per_connection_buffer_limit_bytes: 131072
       circuit_breakers: {thresholds: [{max_connections: 2147483647, max_pending_requests: 2147483647, max_requests: 2147483647, max_retries: 2147483647}]}
-      load_assignment:
-        cluster_name: api_billing
-        endpoints: [{lb_endpoints: [{endpoint: {address: {envoy_internal_address: {server_listener_name: api_9001}}}}]}]
+      load_assignment: {cluster_name: api_9001, endpoints: [{lb_endpoints: [{endpoint: {address: {envoy_internal_address: {server_listener_name: api_9001}}}}]}]}
       typed_extension_protocol_options:
         envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
           "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
@@ -223,9 +221,7 @@ bootstrap:
       connect_timeout: 30s
       per_connection_buffer_limit_bytes: 131072
       circuit_breakers: {thresholds: [{max_connections: 2147483647, max_pending_requests: 2147483647, max_requests: 2147483647, max_retries: 2147483647}]}
-      load_assignment:
-        cluster_name: api_billing_http1
-        endpoints: [{lb_endpoints: [{endpoint: {address: {envoy_internal_address: {server_listener_name: api_9001}}}}]}]
+      load_assignment: {cluster_name: api_9001, endpoints: [{lb_endpoints: [{endpoint: {address: {envoy_internal_address: {server_listener_name: api_9001}}}}]}]}
       typed_extension_protocol_options:
         envoy.extensions.upstreams.http.v3.HttpProtocolOptions: {"@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions, explicit_http_config: {http_protocol_options: {}}}
       transport_socket: = outside-apis/api_billing#2/tls
@@ -268,16 +264,14 @@ bootstrap:
       connect_timeout: 30s
       per_connection_buffer_limit_bytes: 131072
       circuit_breakers: {thresholds: [{max_connections: 2147483647, max_pending_requests: 2147483647, max_requests: 2147483647, max_retries: 2147483647}]}
-      load_assignment: {cluster_name: api_mail, endpoints: [{lb_endpoints: [{endpoint: {address: {envoy_internal_address: {server_listener_name: api_9002}}}}]}]}
+      load_assignment: {cluster_name: api_9002, endpoints: [{lb_endpoints: [{endpoint: {address: {envoy_internal_address: {server_listener_name: api_9002}}}}]}]}
       typed_extension_protocol_options: = outside-apis/api_billing#2/typed_extension_protocol_options
       transport_socket: = outside-apis/api_billing#2/tls
     - name: api_mail_http1
       connect_timeout: 30s
       per_connection_buffer_limit_bytes: 131072
       circuit_breakers: {thresholds: [{max_connections: 2147483647, max_pending_requests: 2147483647, max_requests: 2147483647, max_retries: 2147483647}]}
-      load_assignment:
-        cluster_name: api_mail_http1
-        endpoints: [{lb_endpoints: [{endpoint: {address: {envoy_internal_address: {server_listener_name: api_9002}}}}]}]
+      load_assignment: {cluster_name: api_9002, endpoints: [{lb_endpoints: [{endpoint: {address: {envoy_internal_address: {server_listener_name: api_9002}}}}]}]}
       typed_extension_protocol_options: = outside-apis/api_billing_http1/typed_extension_protocol_options
       transport_socket: = outside-apis/api_billing#2/tls
     - name: api_9002
