@@ -10,7 +10,6 @@ import { connect, createServer } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import { noise } from '../../../testkit/random.ts';
 import type { Body, Pace, Transfer } from './transfer-cases.ts';
 
@@ -28,13 +27,20 @@ async function keepPace(pace: Pace | undefined, from: number, to: number): Promi
   if (stepMs !== undefined) await sleep((stepMs * (to - from)) / stepBytes);
 }
 
+/** Resolves when the part, and all before it, have been written. */
+function write(stream: Writable, part: Buffer | string): Promise<void> {
+  return new Promise((resolve, reject) => {
+    stream.write(part, (error) => (error ? reject(error) : resolve()));
+  });
+}
+
 /** Pauses only before a part, so that the caller can end the stream together with the last one. */
 async function writeBody(stream: Writable, { bytes, writer }: Body): Promise<void> {
   for (let sent = 0; sent < bytes; sent += block.length) {
     const part = block.subarray(0, bytes - sent);
     await keepPace(writer, sent, sent + part.length);
     if (sent + part.length === bytes) return void stream.write(part);
-    await promisify<Buffer>(stream.write.bind(stream))(part);
+    await write(stream, part);
   }
 }
 
@@ -129,7 +135,7 @@ async function callWithoutReading(transfer: Transfer): Promise<string> {
   const headers = `host: api\r\ncontent-length: ${transfer.request.bytes}`;
   socket.write(`POST ${pathOf(transfer)} HTTP/1.1\r\n${headers}\r\n\r\n`);
   await writeBody(socket, transfer.request);
-  await promisify<string>(socket.write.bind(socket))('');
+  await write(socket, '');
   const [head] = (await once(socket.resume(), 'data')) as [Buffer];
   return head.toString('latin1', 9, 12);
 }
