@@ -12,7 +12,7 @@ import { socketAddress } from './messages.ts';
 import { upstreamTls } from './tls-contexts.ts';
 import { httpOptions, maxHeaders, transparentHttp1 } from './transparent-http.ts';
 
-export type NamedCluster = Cluster & { readonly name: string };
+type NamedCluster = Cluster & { readonly name: string };
 
 export function sdsCluster(options: BootstrapOptions): Cluster {
   const endpoint: Endpoint = { address: { pipe: { path: options.socket_path } } };
