@@ -36,10 +36,10 @@ const flags = {
     'Report the connections of the inbound listeners to the agent, and enforce MeshPolicies on them. The Envoy must be a MeshWorkload. Also applies with -options',
   ),
   inbound: listFlag(
-    'A listener for mTLS, as key=value pairs with commas: port, app_port, allow (a SPIFFE ID, or all below a path with /* at the end; repeatable), which are required, and address, app_address, name, protocol, max_connection_duration_ms; repeatable',
+    'A listener for mTLS, as key=value pairs with commas: port, app_port, allow (a SPIFFE ID, or all below a path with /* at the end; repeatable), which are required, and address, app_address, name, protocol (http, which includes gRPC and websockets, or tcp), max_connection_duration_ms; repeatable',
   ),
   upstream: listFlag(
-    'A local listener that leads to another sidecar, as key=value pairs with commas: port, host, remote_port, expect (as allow), which are required, and address, name, protocol, sni, peer_id_header, max_requests_per_connection, max_connection_duration_ms; repeatable',
+    'A local listener that leads to another sidecar, as key=value pairs with commas: port, host, remote_port, expect (as allow), which are required, and address, name, protocol (http or tcp), sni, peer_id_header, max_requests_per_connection, max_connection_duration_ms; repeatable',
   ),
   api: listFlag(
     "A port on 127.0.0.1 that leads to an outside API and adds the agent's token, as key=value pairs with commas: name (in sds.tokens), port, host, which are required, and remote_port, header, prefix, rewrite_links; repeatable",

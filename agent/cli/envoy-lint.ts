@@ -57,7 +57,9 @@ function lintText(report: LintReport, name: string): string {
 }
 
 function summaryOf({ checked, findings, warnings }: LintReport, name: string): string {
-  if (checked.tls_contexts + findings.length === 0) return `No TLS context was checked in ${name}.`;
+  // A file with only outside APIs has no such context, and no warning about that.
+  if (checked.tls_contexts + findings.length === 0 && warnings.length > 0)
+    return `No TLS context was checked in ${name}.`;
   const count = findings.length === 0 ? 'Nothing' : countText(findings.length, 'thing', 'things');
   const scope = warnings.length === 0 ? name : `the checked parts of ${name}`;
   return `Checked ${countText(checked.tls_contexts, 'TLS context', 'TLS contexts')}.\n${count} to fix in ${scope}.`;

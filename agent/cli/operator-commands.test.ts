@@ -348,18 +348,20 @@ test('envoy lint reads a file or standard input, and exits with 1 when it has fi
     out: 'stdin:1: warning: found no TLS context that uses the agent\nNo TLS context was checked in stdin.\n',
     err: '',
   });
-  const file = 'envoy/testdata/google-grpc.yaml';
+  const file = 'envoy/testdata/timeout-short.yaml';
   const { code, out } = await lint(file);
   assert.equal(code, 1);
   assert.match(
     out,
-    /^envoy\/testdata\/google-grpc\.yaml:\d+: google-grpc\n {2}Risk: \S.*\n {2}Fix: {2}\S/,
+    /^envoy\/testdata\/timeout-short\.yaml:\d+: timeout-short\n {2}Risk: \S.*\n {2}Fix: {2}\S/,
   );
-  assert.match(out, /\n2 things to fix in envoy\/testdata\/google-grpc\.yaml\.\n$/);
+  assert.match(out, /\n2 things to fix in envoy\/testdata\/timeout-short\.yaml\.\n$/);
   const json = await lint(`${file} -output json`);
   assert.equal(json.code, 1);
   const { findings } = JSON.parse(json.out) as { findings: Record<string, unknown>[] };
   assert.deepEqual(Object.keys(findings[0] ?? {}), ['rule', 'line', 'risk', 'fix']);
+  const advised = await lint('envoy/testdata/node-in-every-message.yaml');
+  assert.deepEqual([advised.code, advised.out.match(/warning: /g)?.length], [0, 1]);
   const bad = await lint('-', '{{{');
   assert.deepEqual([bad.code, bad.out], [1, '']);
   assert.match(bad.err, /^Error: stdin: line 1: /);

@@ -15,6 +15,7 @@ const upstream = `    - name: billing
         name: envoy.transport_sockets.tls
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext
+          max_session_keys: 0
           common_tls_context:
             tls_certificate_sds_secret_configs:
               - name: spiffe://example.org/payer
@@ -84,6 +85,7 @@ const defects: readonly (readonly [name: string, from: string | RegExp, to: stri
     `${validation}\n${' '.repeat(20)}allow_expired_certificate: true`,
   ],
   ['sds-api-type-wrong', /\n *api_type: .*/, ''],
+  ['session-resumption', /\n *disable_stateless_session_resumption: .*/, ''],
   ['node-identity-missing', ', cluster: orders', ''],
   [
     'google-grpc',
