@@ -45,4 +45,18 @@ export const differences: readonly Difference[] = [
       reason: 'Without matchLabelKeys, a rollout could leave both pods of the webhook on one node.',
     },
   ]),
+  {
+    version: '0.5.0',
+    kind: 'chart',
+    change:
+      /:3 (Secret\/sigil-state(-traffic)?|Role\/sigil-server\.rules\S+"sigil-state"\S+): \S+ -> undefined$/,
+    reason:
+      'A forced upgrade emptied the Secrets that the chart declared. The server creates them, and its role names more of them.',
+  },
+  {
+    version: '0.5.0',
+    kind: 'chart',
+    change: /:3 Deployment\/sigil-server\S+\.max(Surge: 0 -> 1|Unavailable: 1 -> 0)$/,
+    reason: 'An upgrade ended the only server before it knew that the next one can start.',
+  },
 ];
