@@ -8,7 +8,12 @@
  *   reset the mTLS connections to that address that were opened before the block.
  */
 import { socketAddress } from '../../envoy/messages.ts';
-import type { Cluster, HealthCheck, SocketOption } from '../../proto/gen/envoy-config.js';
+import type {
+  Cluster,
+  ExtraSourceAddress,
+  HealthCheck,
+  SocketOption,
+} from '../../proto/gen/envoy-config.js';
 import { sidecar } from './sidecar.ts';
 import { priorityOption } from './socket-options.ts';
 
@@ -49,7 +54,7 @@ export function unrestrictedCopyOf(cluster: Cluster): Cluster {
     upstream_bind_config: {
       ...bind,
       socket_options: [...(bind?.socket_options ?? []), priority],
-      extra_source_addresses: bind?.extra_source_addresses?.map((source) => ({
+      extra_source_addresses: bind?.extra_source_addresses?.map((source): ExtraSourceAddress => ({
         ...source,
         socket_options: { socket_options: [priority] },
       })),

@@ -50,7 +50,9 @@ export function clientTls(
   const domain = /^spiffe:\/\/[^/]+/.exec(peerIds[0] ?? '')?.[0] ?? ownDomain;
   const ids = peerIds.filter((id) => id.startsWith(`${domain}/`));
   // With an empty list Envoy would accept the whole trust domain.
-  const peers = (ids.length > 0 ? ids : ['nobody']).map((exact) => ({ exact }));
+  const peers = (ids.length > 0 ? ids : ['nobody']).map((exact): TypeMatcherStringMatcher => ({
+    exact,
+  }));
   const bundle = secret(domain, domain === ownDomain ? own.fetchTimeout : federatedFetchTimeout);
   return extension('transport_sockets.tls', 'UpstreamTlsContext', {
     common_tls_context: {

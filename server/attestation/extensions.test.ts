@@ -143,7 +143,9 @@ test('an attestation is extended only if it repeats the recorded one, and proves
   fillDisk();
   t.mock.method(store, 'find', fail);
   await agents.authorize(await attest({ selectors: selectorsOf('pod:2', 'zone:a') }));
+  await agents.authorize(await attest({ selectors: selectorsOf('zone:a', 'zone:b') }));
   for (const changed of [
+    { selectors: selectorsOf('pod:1') },
     { selectors: selectorsOf('pod:1', 'zone:b') },
     { agentId: parseSpiffeId(`${agentId}-new`) },
     { canReattest: false },

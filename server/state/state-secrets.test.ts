@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { KubeApiError } from '../../common/kube/kube-client.ts';
@@ -85,6 +85,15 @@ test('a successor has the keys, and the rows by which entries are searched', asy
   assert.equal(readFileSync(successor.keysPath, 'utf8'), 'the keys');
   const sql = 'SELECT * FROM entry_selectors, entry_federates_with';
   assert.deepEqual(successor.connection.all(sql), connection.all(sql));
+});
+
+test("only the server's user can read the keys and the database that a successor has loaded", async (t) => {
+  const { store, next, keysPath: firstKeys } = await setUp(t);
+  writeFileSync(firstKeys, 'the keys');
+  await block(store, 'a');
+  const { keysPath, config } = await next();
+  for (const path of [keysPath, config.databasePath, `${config.databasePath}.secret`])
+    assert.equal(statSync(path).mode & 0o777, 0o600, path);
 });
 
 test('a change is neither acknowledged nor visible before the Secret has it', async (t) => {
