@@ -26,11 +26,13 @@ export const pauseCluster: Cluster = {
 };
 
 // A server's body passes before the pause, which delays only answers without one and Envoy's own.
-// The pause is short for a request that needs little time.
+// The pause is short for a request that needs little time. To Envoy, a request that offers an
+// upgrade never ends, also without a body.
 const script = `function envoy_on_request(request)
   local info, headers = request:streamInfo(), request:headers()
   local length = tonumber(headers:get('content-length') or '')
-  if info:protocol() == 'HTTP/2' or (not length and headers:get(':method') == 'GET') then return end
+  local bodiless = not length and (headers:get(':method') == 'GET' or headers:get('upgrade'))
+  if bodiless or info:protocol() == 'HTTP/2' then return end
   info:dynamicMetadata():set('sigil.upload', 'pause_ms', length and length <= 65536 and 250 or 1000)
   for _ in request:bodyChunks() do end
   request:streamInfo():dynamicMetadata():set('sigil.upload', 'pause_ms', 0)
