@@ -3,7 +3,7 @@ import { parseJournal } from '../ca/journal.ts';
 import { includes, isNewer, type StateCopy } from './state-copy.ts';
 import { findUnpacked, type StoredState } from './state-format.ts';
 
-export interface Choice {
+interface Choice {
   readonly chosen: StateCopy | undefined;
   /** The copies that hold changes which the chosen one lacks. */
   readonly diverged: readonly StateCopy[];
