@@ -65,6 +65,8 @@ const samples: Record<string, readonly Sample[]> = {
       },
     },
   ],
+  'A firewall between pods': [{}],
+  'A firewall that drops': [{}],
   'Linux 5.10': [{}],
   'A kernel without `nft_socket`': [
     { log: { rules: 'no-socket', lost: ['the kernel has no nft_socket'] } },

@@ -274,7 +274,8 @@ static_resources:
                           function envoy_on_request(request)
                           local info, headers = request:streamInfo(), request:headers()
                           local length = tonumber(headers:get('content-length') or '')
-                          if info:protocol() == 'HTTP/2' or (not length and headers:get(':method') == 'GET') then return end
+                          local bodiless = not length and (headers:get(':method') == 'GET' or headers:get('upgrade'))
+                          if bodiless or info:protocol() == 'HTTP/2' then return end
                           info:dynamicMetadata():set('sigil.upload', 'pause_ms', length and length <= 65536 and 250 or 1000)
                           for _ in request:bodyChunks() do end
                           request:streamInfo():dynamicMetadata():set('sigil.upload', 'pause_ms', 0)
