@@ -36,13 +36,14 @@ const redirectScripts = {
   '0.2': () => pathOf('release-0.2/sigil-redirect'),
   '0.3': () => fileOf('0.3', 'mesh/cni/sigil-redirect'),
   '0.4': () => fileOf('0.4', 'mesh/cni/sigil-redirect'),
+  '0.5': () => fileOf('0.5', 'mesh/cni/sigil-redirect'),
 };
 /** What the webhook of release 0.2 injected for the account `legacy`, by mode. */
 const legacyContainers = JSON.parse(
   readFileSync(pathOf('release-0.2/init-containers.json'), 'utf8'),
 ) as Record<string, Container[]>;
 
-type LabRelease = '0.3' | '0.4';
+type LabRelease = '0.3' | '0.4' | '0.5';
 
 function fileOf(release: LabRelease, path: string): string {
   const found = releases.find(({ version }) => version === `${release}.0`);
