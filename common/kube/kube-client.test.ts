@@ -242,6 +242,24 @@ test('KubeClient does not wait for a Retry-After beyond its deadline', async () 
   assert.equal(api.requests.length, 1);
 });
 
+test('KubeClient.watch waits out a short Retry-After, and fails once that has taken 6 s', async () => {
+  const clock = new FakeClock();
+  const kube = new KubeClient({ access: inCluster(), clock, timeoutMs: 8_000 });
+  const throttled = { status: 429, headers: { 'retry-after': '2' } };
+  api.faults.push(throttled, throttled, throttled, throttled);
+  const failure = assert.rejects(kube.watch('/api/v1/pods?watch=true', signal).next(), {
+    status: 429,
+  });
+  for (let requests = 1; requests <= 3; requests++) {
+    while (clock.pending < 1) await systemClock.sleep(1);
+    await clock.advance(1_999);
+    assert.equal(api.requests.length, requests);
+    await clock.advance(1);
+  }
+  await failure;
+  assert.equal(api.requests.length, 4);
+});
+
 test('KubeClient rejects a response over the size limit', async () => {
   await assert.rejects(client(inCluster(), { maxBodyBytes: 10 }).get('/api/v1/nodes/n1', signal), {
     code: 'RESOURCE_EXHAUSTED',

@@ -96,15 +96,23 @@ export class KubeClient {
 
   /**
    * Yields the events of a watch until the server closes it or `signal` aborts. There is no
-   * deadline.
+   * deadline. A short `Retry-After` of a 429 is waited out, because it is no outage.
    */
   async *watch(
     path: string,
     signal: AbortSignal,
     options: { readonly accept?: string; readonly onOpen?: () => void } = {},
   ): AsyncGenerator<unknown, void> {
-    const response = await this.#send('GET', path, undefined, signal, options);
-    if (response.statusCode !== 200) throw await errorOfResponse(response, this.#options.clock);
+    const { clock } = this.#options;
+    let response = await this.#send('GET', path, undefined, signal, options);
+    for (let waitedMs = 0; response.statusCode !== 200;) {
+      const error = await errorOfResponse(response, clock);
+      const waitMs = Math.max(error.retryAfterMs ?? Infinity, retryMs);
+      waitedMs += waitMs;
+      if (error.status !== 429 || waitedMs > maxThrottledWatchMs) throw error;
+      await clock.sleep(waitMs, signal);
+      response = await this.#send('GET', path, undefined, signal, options);
+    }
     try {
       options.onOpen?.();
       for await (const line of createInterface({ input: response })) {
@@ -264,3 +272,5 @@ function isWorthRetrying(error: unknown): boolean {
 }
 
 const retryMs = 200;
+/** Less than the time that `ListWatch` gives a watch to open. */
+const maxThrottledWatchMs = 6_000;

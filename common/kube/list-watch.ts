@@ -89,6 +89,7 @@ export class ListWatch {
     while (!signal.aborted) {
       const attempt = (this.#attempt = new AbortController());
       const startedMs = clock.monotonic();
+      let retryAfterMs = 0;
       try {
         if (this.#version === undefined) await this.#list(attempt.signal);
         await this.#watch(attempt, this.#version ?? '', {
@@ -101,9 +102,13 @@ export class ListWatch {
       } catch (error) {
         if (attempt.signal.reason === restart) continue;
         this.#failed(attempt.signal.reason ?? error);
+        if (error instanceof KubeApiError)
+          retryAfterMs = Math.min(error.retryAfterMs ?? 0, maxRetryAfterMs);
       }
-      if (clock.monotonic() - startedMs > maxBackoffMs) backoff.reset();
-      else await clock.sleep(backoff.next(), signal).catch(() => undefined);
+      const wasLong = clock.monotonic() - startedMs > maxBackoffMs;
+      if (wasLong) backoff.reset();
+      const waitMs = Math.max(wasLong ? 0 : backoff.next(), retryAfterMs);
+      if (waitMs > 0) await clock.sleep(waitMs, signal).catch(() => undefined);
     }
   }
 
@@ -258,3 +263,4 @@ const reopenMs = 50;
 const afterOutageMs = 30_000;
 const maxRoutineListMs = 120_000;
 const maxBackoffMs = 5_000;
+const maxRetryAfterMs = 30_000;
