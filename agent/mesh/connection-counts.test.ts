@@ -93,3 +93,33 @@ test('ConnectionCounts delays only the totals that the server calls routine, and
   await clock.advance(10_000);
   assert.partialDeepStrictEqual(server.got, [{ port: 80, count: 3, added: 2 }]);
 });
+
+test('ConnectionCounts reports one total for the replicas of a caller, and so keeps a job that called before them', async (t) => {
+  const { counts, empty, reportAfter } = startCounts(t);
+  const call = (peer: string, address: string) =>
+    counts.add({ ...empty, pod: 'a', outcome: 'mtls', port: 80, count: 1, peer_id: peer, address });
+  for (const at of [1, 2, 3]) call('web', `10.0.0.${at}`);
+  assert.equal((await reportAfter([])).length, 3);
+  call('job', '10.9.0.1');
+  for (let at = 0; at < 400; at++) call('web', `10.1.${at >> 8}.${at & 255}`);
+  const totals = await reportAfter([]);
+  assert.equal(totals.length, 2);
+  assert.partialDeepStrictEqual(totals, [
+    { peer_id: 'job', count: 1, overflowed: false },
+    { peer_id: 'web', count: 403, added: 400, all_replicas: true, address: '10.1.1.143' },
+  ]);
+});
+
+test('ConnectionCounts keeps the addresses of plaintext callers apart', async (t) => {
+  const { counts, empty, reportAfter } = startCounts(t);
+  for (let at = 0; at < 20; at++)
+    counts.add({
+      ...empty,
+      pod: 'a',
+      outcome: 'plain',
+      port: 80,
+      count: 1,
+      address: `10.0.0.${at}`,
+    });
+  assert.equal((await reportAfter([])).length, 20);
+});

@@ -2,8 +2,10 @@ import { Alarm } from '../../common/clock/alarm.ts';
 import type { Clock } from '../../common/clock/clock.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import {
+  joinsReplicas,
   keyOfTotal,
   keepTotal,
+  takeReplicas,
   type ConnectionTotal,
 } from '../../mesh/connections/connection-total.ts';
 import { RecentPods } from '../../mesh/connections/recent-pods.ts';
@@ -64,9 +66,11 @@ export class ConnectionCounts {
       droppedReported: 0,
     };
     const { tallies } = pod;
-    const seen = withBoundedRequest(logged, tallies);
+    const bounded = withBoundedRequest(logged, tallies);
+    const isJoined = joinsReplicas(bounded, tallies);
+    const seen = isJoined ? { ...bounded, all_replicas: true } : bounded;
     const key = keyOfTotal(seen);
-    const known = tallies.get(key);
+    const known = tallies.get(key) ?? (isJoined ? sumOf(takeReplicas(seen, tallies)) : undefined);
     const total = { ...seen, count: Math.max(1, (known?.total.count ?? 0) + seen.count) };
     const tally = Object.assign(known ?? { outcome: seen.outcome }, { total });
     const unacknowledgedBefore = known === undefined ? countUnacknowledged(tallies) : -1;
@@ -128,6 +132,20 @@ export class ConnectionCounts {
       }
     } while (due.length > 0);
   }
+}
+
+/** Returns one tally for those of a caller's replicas. What a server acknowledged stays so. */
+function sumOf(replicas: readonly Tally[]): Tally | undefined {
+  const newest = replicas.at(-1);
+  if (newest === undefined) return undefined;
+  const add = (totals: readonly ConnectionTotal[]) => ({
+    ...newest.total,
+    count: totals.reduce((sum, { count }) => sum + count, 0),
+  });
+  const acknowledged = replicas.flatMap((tally) => tally.acknowledged?.total ?? []);
+  const sum: Tally = { outcome: newest.outcome, total: add(replicas.map(({ total }) => total)) };
+  if (acknowledged.length > 0) sum.acknowledged = { total: add(acknowledged), serverRun: '' };
+  return sum;
 }
 
 function withBoundedRequest(

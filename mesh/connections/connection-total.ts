@@ -15,6 +15,7 @@ export interface ConnectionTotal {
   readonly count: number;
   readonly last_seen_ms: number;
   readonly hides_client_address?: boolean;
+  readonly all_replicas?: boolean;
 }
 
 export const outcomes = [
@@ -31,6 +32,7 @@ export const outcomes = [
 ] as const;
 
 const maxTotalsPerPod = 256;
+const maxTotalsByAddress = 8;
 export const maxDetailLength = 200;
 
 /** Returns true for a valid SPIFFE ID. A sidecar belongs to its pod's owner, so it can report any text as one. */
@@ -55,9 +57,39 @@ export function isPlausible(
   );
 }
 
+/** Returns true for the outcomes that the calling sidecar reports. */
+export function isOutbound(outcome: string): boolean {
+  return outcome === 'sent_plain' || outcome === 'unreachable';
+}
+
 export function keyOfTotal(total: ConnectionTotal): string {
-  const { pod, outcome, address, port, peer_id: peerId } = total;
+  const { pod, outcome, port, peer_id: peerId } = total;
+  const address = total.all_replicas === true ? '*' : total.address;
   return `${pod} ${outcome} ${address} ${port} ${peerId} ${requestOf(total) ?? ''}`;
+}
+
+/**
+ * Returns true if a connection belongs into the one total of all its caller's replicas. A pod with
+ * few totals keeps each address apart. Only a verified identity can stand for several addresses.
+ */
+export function joinsReplicas(
+  seen: ConnectionTotal,
+  totals: ReadonlyMap<string, unknown>,
+): boolean {
+  if (seen.peer_id === '' || isOutbound(seen.outcome)) return false;
+  return (
+    seen.all_replicas === true ||
+    totals.size >= maxTotalsByAddress ||
+    totals.has(keyOfTotal({ ...seen, all_replicas: true }))
+  );
+}
+
+/** Removes and returns the totals that differ from `seen` only in the caller's address. */
+export function takeReplicas<T>(seen: ConnectionTotal, totals: Map<string, T>): T[] {
+  const joinedKey = keyOfTotal({ ...seen, all_replicas: true });
+  const taken = [...totals].filter(([key]) => key.replace(/^(\S* \S* )\S*/, '$1*') === joinedKey);
+  for (const [key] of taken) totals.delete(key);
+  return taken.map(([, total]) => total);
 }
 
 /**

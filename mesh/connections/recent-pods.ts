@@ -31,8 +31,11 @@ export class RecentPods<T> {
     return this.#pods.get(pod)?.value;
   }
 
-  values(): IteratorObject<T> {
-    return this.#pods.values().map(({ value }) => value);
+  /** Returns the values of a namespace's pods; for the empty one, of all. */
+  values(namespace = ''): IteratorObject<T> {
+    if (namespace === '') return this.#pods.values().map(({ value }) => value);
+    const pods = this.#namespaces.get(namespace)?.pods ?? new Set<string>();
+    return pods.values().map((pod) => this.get(pod) as T);
   }
 
   /** `weight` is the part of the limits that the value takes. */

@@ -45,12 +45,23 @@ export function allowsCaller(
   { caller, address }: Omit<Access, 'port'>,
   ifUnknown: boolean,
 ): boolean {
-  if (callers.includes(caller)) return true;
+  if (hasCaller(callers, caller)) return true;
   if (caller !== plaintextCaller) return false;
   return callers
     .flatMap((one) => findNetwork(one) ?? [])
     .some((cidr) => (address === undefined ? ifUnknown : networkContains(cidr, address)));
 }
+
+/** A rule for whole namespaces has thousands of callers, and a report asks for each observed call. */
+function hasCaller(callers: readonly string[], caller: string): boolean {
+  if (callers.length <= maxSearchedCallers) return callers.includes(caller);
+  const set = callerSets.get(callers) ?? new Set(callers);
+  callerSets.set(callers, set);
+  return set.has(caller);
+}
+
+const maxSearchedCallers = 64;
+const callerSets = new WeakMap<readonly string[], ReadonlySet<string>>();
 
 function allowsPath(
   { path_prefix: prefix, path: whole = '' }: RequestRule,

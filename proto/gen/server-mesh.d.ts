@@ -286,6 +286,10 @@ export namespace sigil {
          * The agent dropped totals of this pod before it could report them.
          */
         overflowed: boolean;
+        /**
+         * It counts all addresses of `peer_id`, and replaces their own totals. `address` is the newest.
+         */
+        all_replicas: boolean;
         static encode(message: Init<ConnectionTotal>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): ConnectionTotal;
       }
@@ -718,6 +722,10 @@ export namespace sigil {
          * The meshed workloads without which the server cannot start.
          */
         findings: sigil.server.v1.NamespaceFinding[];
+        /**
+         * The stored observations that the server holds in memory.
+         */
+        observed_rows: number;
         static encode(message: Init<CheckClusterResponse>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): CheckClusterResponse;
       }

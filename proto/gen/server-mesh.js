@@ -1840,6 +1840,7 @@ export const sigil = $root.sigil = (() => {
                 ConnectionTotal.prototype.hides_client_address = false;
                 ConnectionTotal.prototype.added = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
                 ConnectionTotal.prototype.overflowed = false;
+                ConnectionTotal.prototype.all_replicas = false;
 
                 ConnectionTotal.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -1872,6 +1873,8 @@ export const sigil = $root.sigil = (() => {
                         writer.uint32(88).uint64(message.added);
                     if (message.overflowed != null && $Object.hasOwnProperty.call(message, "overflowed") && message.overflowed !== false)
                         writer.uint32(96).bool(message.overflowed);
+                    if (message.all_replicas != null && $Object.hasOwnProperty.call(message, "all_replicas") && message.all_replicas !== false)
+                        writer.uint32(104).bool(message.all_replicas);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -2011,6 +2014,15 @@ export const sigil = $root.sigil = (() => {
                                     message.overflowed = value;
                                 else
                                     delete message.overflowed;
+                                continue;
+                            }
+                        case 13: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.all_replicas = value;
+                                else
+                                    delete message.all_replicas;
                                 continue;
                             }
                         }
@@ -5095,6 +5107,7 @@ export const sigil = $root.sigil = (() => {
 
                 CheckClusterResponse.prototype.connected_nodes = $util.emptyArray;
                 CheckClusterResponse.prototype.findings = $util.emptyArray;
+                CheckClusterResponse.prototype.observed_rows = 0;
 
                 CheckClusterResponse.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -5109,6 +5122,8 @@ export const sigil = $root.sigil = (() => {
                     if (message.findings != null && message.findings.length)
                         for (let i = 0; i < message.findings.length; ++i)
                             $root.sigil.server.v1.NamespaceFinding.encode(message.findings[i], writer.uint32(18).fork(), _depth + 1).ldelim();
+                    if (message.observed_rows != null && $Object.hasOwnProperty.call(message, "observed_rows") && message.observed_rows !== 0)
+                        writer.uint32(24).uint32(message.observed_rows);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -5122,7 +5137,7 @@ export const sigil = $root.sigil = (() => {
                         _depth = 0;
                     if (_depth > $Reader.recursionLimit)
                         throw $Error("max depth exceeded");
-                    let end, message;
+                    let end, message, value;
                     if (length === $undefined)
                         end = reader.len;
                     else {
@@ -5156,6 +5171,15 @@ export const sigil = $root.sigil = (() => {
                                 if (!(message.findings && message.findings.length))
                                     message.findings = [];
                                 message.findings.push($root.sigil.server.v1.NamespaceFinding.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.uint32())
+                                    message.observed_rows = value;
+                                else
+                                    delete message.observed_rows;
                                 continue;
                             }
                         }

@@ -80,6 +80,8 @@ async function startWorld(t: TestContext, upMs = dayMs) {
     next: { ...validity, authorityId: 'new', status: 'prepared' },
   } as const;
   const sources: Sources = {
+    clock,
+    log: silentLogger,
     trustDomain: settings.trustDomain,
     version: 'test',
     socketPath: '/run/api.sock',
@@ -134,7 +136,7 @@ async function startWorld(t: TestContext, upMs = dayMs) {
         last_seen_ms: clock.now() - agoMs,
       }),
     page: async (path: string, query = '', viewer = seesAll('')) =>
-      answerJson(await takeSurvey(sources, clock.now()), viewer, path, query),
+      await answerJson(await takeSurvey(sources, clock.now()), viewer, path, query),
   };
 }
 

@@ -30,6 +30,8 @@ export interface ObservationStore {
   since(cluster: string, position: number, limit: number): Promise<readonly ObservationRow[]>;
   /** Deletes the rows whose `lastMs` is before a time, and returns their number. */
   prune(cluster: string, beforeMs: number): Promise<number>;
+  /** Deletes the rows with these keys, unless their `lastMs` has reached `beforeMs`. */
+  delete(cluster: string, keys: readonly string[], beforeMs: number): Promise<void>;
 }
 
 export function observationOf(row: Readonly<Record<string, unknown>>): ObservationRow {

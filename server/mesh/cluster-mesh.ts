@@ -75,6 +75,7 @@ export class ClusterMesh implements MeshView {
   readonly dependencies: readonly ServerDependency[];
   readonly version: string;
   readonly clock: Clock;
+  readonly log: Logger;
   readonly client: ClusterRegistrar['client'];
   readonly kernelLosses: ReturnType<typeof createKernelLosses>;
   readonly retentionMs: number;
@@ -103,6 +104,7 @@ export class ClusterMesh implements MeshView {
     this.dependencies = options.dependencies ?? [];
     this.version = options.version;
     this.clock = clock;
+    this.log = log;
     this.client = registrar.client;
     this.kernelLosses = createKernelLosses(this.client, clock);
     this.retentionMs = registrar.settings.observationRetentionMs;
@@ -113,6 +115,9 @@ export class ClusterMesh implements MeshView {
       store,
       retentionMs: this.retentionMs,
       clock,
+      objects: this.objects,
+      isClusterKnown: () => registrar.view.hasAll('Namespace') && registrar.view.hasAll('Pod'),
+      forgetsNamespaces: this.isKubernetes,
     });
     this.#denials = new Denials(this, options.metrics.denials);
     this.builder = new TableBuilder(this.objects, settings, (namespace) =>

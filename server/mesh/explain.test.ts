@@ -380,7 +380,8 @@ test('a port scan of one pod does not evict the reported connections of other po
     await agent.unary(api.ReportConnections, { totals });
     assert.deepEqual(
       ['web', 'orders'].map(
-        (app) => mesh.connections.list(({ to }) => to.name === `shop/${app}-1`).length,
+        (app) =>
+          mesh.connections.reportedIn('').filter(({ to }) => to.name === `shop/${app}-1`).length,
       ),
       [1, 256],
     );
@@ -394,7 +395,10 @@ test('many mTLS callers do not evict the report of a plaintext caller', (t) =>
       port,
     }));
     await agent.unary(api.ReportConnections, { totals });
-    assert.equal(mesh.connections.list(({ outcome }) => outcome === 'plain').length, 1);
+    assert.equal(
+      mesh.connections.reportedIn('').filter(({ outcome }) => outcome === 'plain').length,
+      1,
+    );
   }));
 
 test("each pod that does not match its namespace's mode is listed, counted and gets one event", (t) =>

@@ -143,3 +143,18 @@ test('a policy whose shared rows are missing allows nobody', async (t) => {
   table.change([{ key: 'cluster-policy/all' }]);
   assert.deepEqual(policiesIn(table, 'n0'), [{ name: 'all', selector: [], rules: [] }]);
 });
+
+test('a policy with a namespaceSelector is resolved again only for a namespace that it matches or matched', async (t) => {
+  const { apply, after, mesh, table } = await clusterOf(t, 2, 1);
+  const namespaceSelector = { matchLabels: { 'sigil/mesh': 'strict' } };
+  await after(meshNamespace('n1', 'strict'));
+  await apply(meshPolicy('n0/own', [{ from: [{ namespaceSelector }] }]));
+  const [resolved] = mesh.policies.of('n0');
+  await after(meshNamespace('preview'), objectOf('ServiceAccount', 'preview/new'));
+  assert.equal(mesh.policies.of('n0')[0], resolved);
+  const callers = () => policiesIn(table, 'n0')[0]?.rules[0]?.callers;
+  await after(objectOf('ServiceAccount', 'n1/new'), meshNamespace('preview', 'strict'));
+  assert.deepEqual(callers(), [idOf('a0', 'n1'), idOf('new', 'n1'), idOf('new', 'preview')]);
+  await after(meshNamespace('n1'));
+  assert.deepEqual(callers(), [idOf('new', 'preview')]);
+});

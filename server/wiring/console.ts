@@ -41,6 +41,8 @@ export function startConsole(
     ...parts,
     trustDomain,
     version,
+    clock,
+    log,
     reports,
     socketPath: config.socketPath,
     startedMs: clock.now(),

@@ -60,7 +60,7 @@ export function startMesh(
       ...meshAgentMethods(meshes, selectorsOf, clock, entriesOf),
       ...meshOperatorMethods(meshes),
       ...meshPolicyMethods(meshes),
-      ...meshBlockMethods({ ...cache, meshes, config, audit, clock }),
+      ...meshBlockMethods({ ...cache, meshes, config, audit, clock, log: context.log }),
     ],
     pruning: meshes.map(({ observations }) => ({
       name: 'mesh observations',

@@ -79,7 +79,7 @@ export async function withReportingShop(
   const blocks = new BlockIndex(world.store.blocks);
   blocks.follow((ids) => mesh.setBlocked(ids));
   const blockMethods = meshBlockMethods({
-    ...{ meshes: [mesh], store: world.store, blocks, clock, audit: { add() {} } },
+    ...{ meshes: [mesh], store: world.store, blocks, clock, log: mesh.log, audit: { add() {} } },
     entries: { withSpiffeId: () => [] },
     follower: { catchUp: () => blocks.reload() },
     config: { trustDomain: mesh.trustDomain, x509SvidTtlMs: 3_600_000, jwtSvidTtlMs: 300_000 },

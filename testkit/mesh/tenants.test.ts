@@ -23,6 +23,7 @@ import { meshPolicyMethods } from '../../server/api/mesh/policy-methods.ts';
 import { pagesOf } from '../../server/api/pages-of.ts';
 import { meshCommands } from '../../server/cli/mesh/mesh-commands.ts';
 import { knownConnections } from '../../server/mesh/observations/connections.ts';
+import { inTurns } from '../../server/mesh/report/steps.ts';
 
 const apps = ['web', 'orders', 'db'];
 
@@ -64,7 +65,7 @@ async function play(t: TestContext, seed: number, hostile: typeof hostileActions
     commands.push(...(await shopCommands(run)));
     await assertOutputIsText(run);
   });
-  return { ...stateOfShop(world), commands };
+  return { ...(await stateOfShop(world)), commands };
 }
 
 async function startCluster(t: TestContext) {
@@ -149,7 +150,7 @@ async function assertOutputIsText(run: CliFixture['run']): Promise<void> {
   }
 }
 
-function stateOfShop({ mesh, cluster, metrics }: Awaited<ReturnType<typeof startCluster>>) {
+async function stateOfShop({ mesh, cluster, metrics }: Awaited<ReturnType<typeof startCluster>>) {
   const { table } = mesh.builder;
   const all = [...table.keys()].sort().flatMap((key) => table.get(key) ?? []);
   for (const rows of pagesOf(all))
@@ -168,8 +169,10 @@ function stateOfShop({ mesh, cluster, metrics }: Awaited<ReturnType<typeof start
       ),
     grants: apps.map((app) => grantsOf(selectPolicies(policies, { app }))),
     statuses: apps.map((app) => cluster.find(meshPoliciesPath(''), `shop/${app}`)?.status),
-    connections: knownConnections(mesh, ({ from, to }) =>
-      [from, to].every(({ name }) => !name.startsWith('evil/')),
+    connections: await inTurns(
+      knownConnections(mesh, '', ({ from, to }) =>
+        [from, to].every(({ name }) => !name.startsWith('evil/')),
+      ),
     ),
     events: events.filter(({ involvedObject }) => involvedObject.namespace === 'shop'),
     denials: apps.flatMap((from) =>

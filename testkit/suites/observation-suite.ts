@@ -34,6 +34,17 @@ export function observationTests(open: (t: TestContext) => Promise<Datastore>): 
     assert.equal(rows.find(({ key }) => key === 'all')?.count, 4);
   });
 
+  test('observations.delete spares other keys, other clusters and rows that were seen again', async (t) => {
+    const { observations } = await open(t);
+    const rows = [update('named'), update('other'), update('fresh', { lastMs: 30 })];
+    for (const cluster of ['a', 'b']) await observations.merge(cluster, rows, 0);
+    await observations.delete('a', ['named', 'fresh', 'missing'], 30);
+    const keysOf = async (cluster: string) =>
+      (await observations.since(cluster, 0, 9)).map(({ key }) => key);
+    assert.deepEqual(await keysOf('a'), ['other', 'fresh']);
+    assert.equal((await keysOf('b')).length, 3);
+  });
+
   test('observations.prune deletes the old observations of only one cluster', async (t) => {
     const { observations } = await open(t);
     for (const cluster of ['a', 'b'])

@@ -16,7 +16,7 @@ export function consoleApi(sources: Sources, clock: Clock): readonly ServedMetho
     serveUnary(consoleService.GetSheet, async ({ path, query, viewer }) => {
       if (!viewer) throw new SpiffeError('INVALID_ARGUMENT', 'viewer is required');
       survey ??= takeSurvey(sources, clock.now()).finally(expireSurvey);
-      return { json: answerJson(await survey, viewer, path, query) };
+      return { json: await answerJson(await survey, viewer, path, query) };
     }),
     serveUnary(consoleService.ReviewViewer, async ({ cluster, token }, { signal }) => {
       const registrar = registrars.find(

@@ -20,7 +20,9 @@ export function terminalApi(sources: Sources | undefined, clock: Clock): readonl
       const { takeSurvey } = await import('../../console/survey/survey.ts');
       const { answerJson } = await import('../../console/sheets/answer.ts');
       const viewer = { name: '', sees_all: true, namespaces: [] };
-      return { json: answerJson(await takeSurvey(sources, clock.now()), viewer, path, query) };
+      return {
+        json: await answerJson(await takeSurvey(sources, clock.now()), viewer, path, query),
+      };
     }),
   ];
 }

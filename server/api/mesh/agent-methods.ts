@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Clock } from '../../../common/clock/clock.ts';
 import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
 import type { Call, ServedMethod } from '../../../common/rpc/contract.ts';
@@ -10,6 +9,7 @@ import type { Selector } from '../../../common/spiffe/selector.ts';
 import type { ClusterMesh } from '../../mesh/cluster-mesh.ts';
 import { createExpandedTable } from '../../mesh/policy/expanded-table.ts';
 import { watchLifetimeMs } from '../watch/watch-api.ts';
+import { ReportQueue } from './report-queue.ts';
 import { TableFeed } from './table-feed.ts';
 
 /**
@@ -31,7 +31,7 @@ export function meshAgentMethods(
     feeds.set(key, feed);
     return feed;
   };
-  let lastReport: Promise<void> = Promise.resolve();
+  const reports = new ReportQueue();
   const meshAndNodeOf = (call: Call) => {
     const find = (prefix: string) =>
       selectorsOf(call)
@@ -74,8 +74,7 @@ export function meshAgentMethods(
     }),
     serveUnary(meshService.ReportConnections, async ({ totals }, call) => {
       const { mesh, nodeUid } = meshAndNodeOf(call);
-      // One report for each turn of the event loop, so that a fleet that reports at once delays no change of the table.
-      await (lastReport = lastReport.then(() => nextTurn()));
+      await reports.enter(totals.length);
       call.signal.throwIfAborted();
       await mesh.refresh();
       return {

@@ -11,6 +11,8 @@ import type { EntryIndex } from '../../cache/entry-index.ts';
 import type { Block, BlockStore } from '../../datastore/block-store.ts';
 import type { MeshView } from '../../mesh/mesh-view.ts';
 import { blockReport } from '../../mesh/policy/block-report.ts';
+import type { Logger } from '../../../common/log/logger.ts';
+import { runReport } from '../../mesh/report/run-report.ts';
 
 interface BlockOptions {
   readonly meshes: readonly MeshView[];
@@ -25,6 +27,7 @@ interface BlockOptions {
   };
   readonly audit: Pick<AuditLog, 'add'>;
   readonly clock: Clock;
+  readonly log: Logger;
 }
 
 /** Serves the methods that block and unblock a SPIFFE ID. They need only the database, so they work while a cluster is unreachable. */
@@ -34,8 +37,13 @@ export function meshBlockMethods(options: BlockOptions): readonly ServedMethod[]
     audit.add(call, { spiffe_id: id, count: Number(changed) });
     await follower.catchUp();
     const endMs = clock.monotonic() + Math.min(waitMs, maxWaitMs);
+    const request = {
+      method: 'BlockIdentity',
+      namespace: '',
+      advice: 'the change is stored all the same',
+    };
     for (;;) {
-      const { isPending, ...found } = await blockReport(meshes, id);
+      const { isPending, ...found } = await runReport(options, request, blockReport(meshes, id));
       // A caller that has left still gets a success in the audit log, because the change is stored.
       if (!isPending || clock.monotonic() >= endMs || call.signal.aborted)
         return { changed, ...found };

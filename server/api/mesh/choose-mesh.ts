@@ -1,5 +1,6 @@
 import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
 import type { MeshView } from '../../mesh/mesh-view.ts';
+import type { ReportInput } from '../../mesh/report/report-input.ts';
 
 /**
  * Returns the mesh that a request names, after refreshing it. `cluster` may be empty if there is
@@ -38,7 +39,7 @@ export function isUnknownNamespace({ objects }: MeshView, namespace: string): bo
   return namespace !== '' && !objects.namespaces.has(namespace);
 }
 
-export function checkNamespaceExists({ objects }: MeshView, namespace: string): void {
+export function checkNamespaceExists({ objects }: ReportInput, namespace: string): void {
   if (namespace === '') throw new SpiffeError('INVALID_ARGUMENT', 'namespace is required');
   if (!objects.namespaces.has(namespace))
     throw new SpiffeError('NOT_FOUND', `namespace: ${JSON.stringify(namespace)} does not exist`);

@@ -6,6 +6,7 @@ import {
   deploymentPod,
   webToOrders,
   withReportingShop,
+  type Shop,
 } from '../../../testkit/mesh/mesh-reports.ts';
 import { meshNamespace, meshPolicy, meshService } from '../../../testkit/mesh/mesh-world.ts';
 import { idOf } from '../../../testkit/mesh/mesh.ts';
@@ -15,8 +16,13 @@ import { answerNamespace } from './namespace-answers.ts';
 type Ask = (spec: Partial<QuerySpec>, namespace?: string) => Promise<string>;
 
 /** shop/web calls bank/api, which calls shop/orders. All else of the bank has `secret` in its name. */
-const withBank = (t: TestContext, use: (ask: Ask) => Promise<void>, blocked = 'secret') =>
-  withReportingShop(t, async ({ after, apply, mesh, report }) => {
+const withBank = (
+  t: TestContext,
+  use: (ask: Ask, shop: Shop) => Promise<void>,
+  blocked = 'secret',
+) =>
+  withReportingShop(t, async (shop) => {
+    const { after, apply, mesh, report } = shop;
     const [api, secret] = [idOf('api', 'bank'), idOf('secret', 'bank')];
     await after(
       meshNamespace('bank'),
@@ -39,8 +45,10 @@ const withBank = (t: TestContext, use: (ask: Ask) => Promise<void>, blocked = 's
           await answerNamespace(mesh, namespace, spec, t.signal),
         ),
       );
-    });
+    }, shop);
   });
+
+const sentPlain = { outcome: 'sent_plain', own_id: '', peer_id: '' };
 
 const draft = (from: object[], metadata = {}, more = {}): Partial<QuerySpec> => ({
   method: 'CheckPolicies',
@@ -57,11 +65,11 @@ test('no answer for a namespace names more of another than the calls between the
     const question = { ...draft([{ serviceAccount: 'web' }]), from: 'shop/web', to: 'bank/api' };
     for (const method of querySpecSchema.shape.method.options) {
       assert.match(await ask({ ...question, method }, 'bank'), /secret/, method);
-      assert.doesNotMatch(await ask({ ...question, method }), /secret|10\.96\.0\.77/, method);
+      assert.doesNotMatch(await ask({ ...question, method }), /secret/, method);
     }
     assert.match(
       await ask({ ...question, method: 'ExplainCall' }),
-      /port 8080 of bank\/api","outcome":"denied"/,
+      /"outcome":"denied".*no policy of namespace bank allows it; to allow it, ask its team to add .*serviceAccount: web/,
     );
     assert.match(
       await ask({ method: 'ExplainCall', from: 'bank/api', to: 'shop/orders' }),
@@ -101,12 +109,53 @@ test("check refuses other namespaces' policies, cluster policies and costly ones
     );
   }));
 
-test('check warns of a missing account only in the own namespace', (t) =>
+test('check warns of a missing account in any namespace, because identities are public', (t) =>
   withBank(t, async (ask) => {
     const answerFor = (serviceAccount: string, namespace: string) =>
       ask(draft([{ serviceAccount, namespace }]));
-    assert.equal(await answerFor('missing', 'bank'), await answerFor('idle', 'bank'));
+    assert.doesNotMatch(await answerFor('idle', 'bank'), /has no registered identity/);
+    assert.match(await answerFor('missing', 'bank'), /bank\/missing has no registered identity/);
     assert.match(await answerFor('missing', 'shop'), /shop\/missing has no registered identity/);
+  }));
+
+test("explain gives today's verdict for a call to another namespace, and not the last outcome", (t) =>
+  withBank(t, async (ask, { apply }) => {
+    const rules = [{ from: [{ serviceAccount: 'web', namespace: 'shop' }] }];
+    await apply(meshPolicy('bank/secret-api', rules, { podSelector: {} }));
+    const answer = await ask({ method: 'ExplainCall', from: 'shop/web', to: 'bank/api' });
+    assert.match(answer, /"outcome":"mtls".*port 8080: by a policy of namespace bank/);
+    assert.doesNotMatch(answer, /secret|rules\[/);
+  }));
+
+test("explain names the team's own cause for a reset call to another namespace", (t) =>
+  withBank(t, async (ask, { after, report }) => {
+    const annotations = { 'sigil/plaintext-networks': '192.0.2.0/24' };
+    await after(
+      deploymentPod('shop/web-1', { address: '10.0.0.1', annotations }),
+      deploymentPod('bank/db-secret', { address: '10.0.0.8', mode: 'none' }),
+      meshService('bank/db', '10.96.0.78'),
+    );
+    await report(webToOrders({ ...sentPlain, pod: 'shop/web-1', address: '10.96.0.78', port: 80 }));
+    const answer = await ask({ method: 'ExplainCall', from: 'shop/web-1', to: 'bank/db' });
+    assert.match(answer, /"outcome":"reset".*sigil\/plaintext-networks/);
+    assert.doesNotMatch(answer, /secret/);
+  }));
+
+test("explain says that a mistyped name of the team's own is not found", (t) =>
+  withBank(t, async (ask) => {
+    await assert.rejects(
+      ask({ method: 'ExplainCall', from: 'shop/wbe', to: 'bank/api' }),
+      /from: no running pod or workload is named "shop\/wbe"/,
+    );
+  }));
+
+test("connections lacks another namespace's call to some host at the number of the team's node port", (t) =>
+  withBank(t, async (ask, { after, report }) => {
+    await after(meshService('shop/web', '10.96.0.6', { ports: [{ port: 80, nodePort: 30_015 }] }));
+    const call = { ...sentPlain, pod: 'bank/secret-1', address: '192.168.5.5', port: 30_015 };
+    await report(webToOrders(call));
+    assert.match(await ask({ method: 'ListConnections' }, 'bank'), /30015/);
+    assert.doesNotMatch(await ask({ method: 'ListConnections' }), /30015/);
   }));
 
 test('check ends a computation that would block the server', (t) =>
@@ -115,7 +164,10 @@ test('check ends a computation that would block the server', (t) =>
       for (;;);
     });
     const spec = querySpecSchema.parse(draft([{ serviceAccount: 'web' }]));
-    await assert.rejects(answerNamespace(mesh, 'shop', spec, t.signal), /takes over 2 s/);
+    await assert.rejects(
+      answerNamespace(mesh, 'shop', spec, t.signal),
+      /held the server for 1 s; choose a shorter time/,
+    );
   }));
 
 test('explain names the block of a called identity of another namespace', (t) =>

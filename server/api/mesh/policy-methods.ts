@@ -10,6 +10,9 @@ import { checkDrafts } from '../../mesh/policy/check-drafts.ts';
 import { enforcementReport } from '../../mesh/policy/enforcement-report.ts';
 import { suggestPolicies, type SuggestOptions } from '../../mesh/policy/suggest.ts';
 import { checkNamespaceExists, chooseMesh, meshNamed } from './choose-mesh.ts';
+import { answer } from './answer.ts';
+import type { ReportInput } from '../../mesh/report/report-input.ts';
+import { mapSteps, type Steps } from '../../mesh/report/steps.ts';
 
 /**
  * Serves the methods of `sigil.server.v1.Mesh` that suggest and check policies. They read the
@@ -17,66 +20,78 @@ import { checkNamespaceExists, chooseMesh, meshNamed } from './choose-mesh.ts';
  */
 export function meshPolicyMethods(meshes: readonly MeshView[]): readonly ServedMethod[] {
   return [
-    serveUnary(meshService.GetPolicyStatus, ({ cluster, namespace }) =>
-      enforcementReport(meshNamed(meshes, cluster), namespace),
-    ),
+    serveUnary(meshService.GetPolicyStatus, ({ cluster, namespace }, { signal }) => {
+      const mesh = meshNamed(meshes, cluster);
+      return answer(mesh, 'GetPolicyStatus', namespace, signal, enforcementReport(mesh, namespace));
+    }),
     serveUnary(meshService.SuggestPolicies, async (request, { signal }) => {
       const { namespace, keep_published_ports: keepsPublishedPorts } = request;
-      return suggest(await chooseMesh(meshes, request.cluster), request.window_ms, {
-        namespace,
-        keepsPublishedPorts,
-        signal,
-      });
+      const mesh = await chooseMesh(meshes, request.cluster);
+      await mesh.observations.sync('all');
+      const steps = suggest(mesh, request.window_ms, { namespace, keepsPublishedPorts, signal });
+      return answer(mesh, 'SuggestPolicies', namespace, signal, steps);
     }),
-    serveUnary(meshService.CheckPolicies, async ({ cluster, namespace, policies, window_ms }) =>
-      check(
-        await chooseMesh(meshes, cluster),
-        window_ms,
-        policies.map((json, index) => parseDraft(json, index, namespace)),
-      ),
-    ),
+    serveUnary(meshService.CheckPolicies, async (request, { signal }) => {
+      const mesh = await chooseMesh(meshes, request.cluster);
+      await mesh.observations.sync('all');
+      return answer(mesh, 'CheckPolicies', request.namespace, signal, checkFile(mesh, request));
+    }),
   ];
 }
 
-export async function suggest(
-  mesh: MeshView,
+function* checkFile(
+  mesh: ReportInput,
+  request: {
+    readonly policies: readonly string[];
+    readonly namespace: string;
+    readonly window_ms: number;
+  },
+) {
+  return yield* check(
+    mesh,
+    request.window_ms,
+    yield* parseDrafts(request.policies, request.namespace),
+  );
+}
+
+export function* suggest(
+  mesh: ReportInput,
   windowMs: number,
   options: Omit<SuggestOptions, 'sinceMs'>,
 ) {
-  const sinceMs = await readWindow(mesh, windowMs);
+  const sinceMs = startOfWindow(mesh, windowMs);
   checkNamespaceExists(mesh, options.namespace);
   return {
-    documents: await suggestPolicies(mesh, { ...options, sinceMs }),
+    documents: yield* suggestPolicies(mesh, { ...options, sinceMs }),
     coverage: coverageOf(mesh, options.namespace, sinceMs),
   };
 }
 
-export async function check(
-  mesh: MeshView,
-  windowMs: number,
-  drafts: readonly MeshPolicy[],
-  judge = checkDrafts,
-) {
-  const sinceMs = await readWindow(mesh, windowMs);
+export function* check(mesh: ReportInput, windowMs: number, drafts: readonly MeshPolicy[]) {
+  const sinceMs = startOfWindow(mesh, windowMs);
   for (const { namespace } of drafts) if (namespace !== '') checkNamespaceExists(mesh, namespace);
-  const { namespaces, cutOff, warnings } = judge(mesh, drafts, sinceMs);
+  const { namespaces, cutOff, warnings } = yield* checkDrafts(mesh, drafts, sinceMs);
   return {
     cut_off: cutOff.slice(0, maxListed),
     cut_off_total: cutOff.length,
     warnings: warnings.slice(0, maxListed),
-    coverage: namespaces.map(({ namespace, gaps }) =>
+    coverage: yield* mapSteps(namespaces, ({ namespace, gaps }) =>
       coverageOf(mesh, namespace, sinceMs, gaps.slice(0, Math.ceil(maxListed / namespaces.length))),
     ),
   };
 }
 
-/** Reads the stored observations, and returns the start of the window. A `windowMs` of 0 stands for all. */
-async function readWindow(mesh: MeshView, windowMs: number): Promise<number> {
-  await mesh.observations.sync('all');
+/** A `windowMs` of 0 stands for all. */
+function startOfWindow(mesh: ReportInput, windowMs: number): number {
   return mesh.clock.now() - Math.min(windowMs || Infinity, mesh.retentionMs);
 }
 
-function coverageOf(mesh: MeshView, namespace: string, sinceMs: number, more: readonly Gap[] = []) {
+function coverageOf(
+  mesh: ReportInput,
+  namespace: string,
+  sinceMs: number,
+  more: readonly Gap[] = [],
+) {
   const nowMs = mesh.clock.now();
   return {
     namespace,
@@ -87,8 +102,15 @@ function coverageOf(mesh: MeshView, namespace: string, sinceMs: number, more: re
   };
 }
 
-/** Parses a draft policy. Throws INVALID_ARGUMENT if it has any error. */
-export function parseDraft(json: string, index: number, defaultNamespace: string): MeshPolicy {
+/** Parses draft policies. Throws INVALID_ARGUMENT if one has any error. */
+export function parseDrafts(
+  texts: readonly string[],
+  defaultNamespace: string,
+): Steps<MeshPolicy[]> {
+  return mapSteps(texts.entries(), ([index, json]) => parseDraft(json, index, defaultNamespace));
+}
+
+function parseDraft(json: string, index: number, defaultNamespace: string): MeshPolicy {
   try {
     const { data, error } = draftSchema.safeParse(JSON.parse(json));
     if (data === undefined)

@@ -17,8 +17,12 @@ import { policies } from './policies.ts';
 import { foundResources, resource, resources } from './resources.ts';
 import { call, namespace, traffic } from './traffic.ts';
 import { foundWorkloads, workload, workloads } from './workloads.ts';
+import type { Steps } from '../../mesh/report/steps.ts';
+import { runReport } from '../../mesh/report/run-report.ts';
 
-type Pages = Record<PageName, (survey: Survey, pageQuery: PageQuery) => Sheet | undefined>;
+/** A page that may take long is computed in steps. */
+type Page = (survey: Survey, pageQuery: PageQuery) => Sheet | undefined | Steps<Sheet | undefined>;
+type Pages = Record<PageName, Page>;
 
 const forAnyViewer = {
   overview,
@@ -45,24 +49,45 @@ const forFullViewers: Pages = {
   partner,
 };
 
-/** Returns the `Answer` for a page as JSON. */
-export function answerJson(whole: Survey, viewer: Viewer, path: string, query: string): string {
-  const survey = narrowSurvey(whole, viewer);
+/** Returns the `Answer` for a page as JSON. Throws as `runReport` does. */
+export function answerJson(
+  whole: Survey,
+  viewer: Viewer,
+  path: string,
+  query: string,
+): Promise<string> {
   const name = pageNames.find((one) => pathOf(one) === path);
+  const request = {
+    method: `page ${name}`,
+    namespace: viewer.sees_all ? '' : viewer.namespaces.slice(0, 8).join(),
+    advice: 'search for less, or show fewer rows',
+  };
+  return runReport(whole.sources, request, answerSteps(whole, viewer, name, query));
+}
+
+function* answerSteps(
+  whole: Survey,
+  viewer: Viewer,
+  name: PageName | undefined,
+  query: string,
+): Steps<string> {
+  const survey = narrowSurvey(whole, viewer);
   const answer: Answer = {
     trustDomain: survey.sources.trustDomain,
     atMs: survey.nowMs,
     gaps: survey.gaps,
-    sheet: name && findSheet(survey, name, query),
+    sheet: name && (yield* findSheet(survey, name, query)),
   };
   return hideTokens(JSON.stringify(answer));
 }
 
-function findSheet(survey: Survey, name: PageName, query: string): Sheet | undefined {
+function* findSheet(survey: Survey, name: PageName, query: string): Steps<Sheet | undefined> {
   if (!survey.seesAll && !(name in forAnyViewer)) return undefined;
   const pageQuery = new PageQuery(query, linksOf(survey, name));
+  const page = forFullViewers[name](survey, pageQuery);
   const sheet =
-    forFullViewers[name](survey, pageQuery) ?? deletedObjectSheet(survey, name, pageQuery);
+    (page && Symbol.iterator in page ? yield* page : page) ??
+    deletedObjectSheet(survey, name, pageQuery);
   return sheet && withCommands(sheet, name, pageQuery, survey.sources.socketPath);
 }
 

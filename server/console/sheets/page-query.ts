@@ -45,6 +45,16 @@ export class PageQuery {
     });
   }
 
+  /** Returns the items that `list` shows for this title. */
+  pageOf<T>(title: string, items: readonly T[], defaultSize: number) {
+    const key = title.toLowerCase().match(/\w+/g)?.join('-') ?? '';
+    const number = (name: string) => Math.max(0, Math.trunc(Number(this.#parameters.get(name))));
+    const size = Math.min(number('rows') || defaultSize, maxRows);
+    const wanted = number(key) || number('page') || 1;
+    const page = Math.max(1, Math.min(wanted, Math.ceil(items.length / size)));
+    return { key, page, size, shown: items.slice((page - 1) * size, page * size) };
+  }
+
   /** Returns a section with the requested page of `items`. Columns that are empty on that page are omitted. */
   list<T>(
     title: string,
@@ -53,14 +63,8 @@ export class PageQuery {
   ): Section {
     if (items.length === 0)
       return { title, ...(empty && { text: this.words.length > 0 ? 'Nothing matches.' : empty }) };
-    const key = title.toLowerCase().match(/\w+/g)?.join('-') ?? '';
-    const number = (name: string) => Math.max(0, Math.trunc(Number(this.#parameters.get(name))));
-    const size = Math.min(number('rows') || defaultSize, maxRows);
-    const wanted = number(key) || number('page') || 1;
-    const page = Math.max(1, Math.min(wanted, Math.ceil(items.length / size)));
-    const rows = items
-      .slice((page - 1) * size, page * size)
-      .map((item) => Object.values(columns).map((cellOf) => cellOf(item)));
+    const { shown, ...paging } = this.pageOf(title, items, defaultSize);
+    const rows = shown.map((item) => Object.values(columns).map((cellOf) => cellOf(item)));
     const isUsed = (_: unknown, at: number) => rows.some((row) => row[at] !== '');
     return {
       title,
@@ -69,7 +73,7 @@ export class PageQuery {
         columns: Object.keys(columns).filter(isUsed),
         rows: rows.map((row) => row.filter(isUsed)),
         total: items.length,
-        paging: { key, page, size },
+        paging,
       },
     };
   }

@@ -8,15 +8,18 @@ import type { Survey } from '../survey/survey.ts';
 import { badge, identityLink, lines, sentence, shell, verdict } from '../wording.ts';
 import type { PageQuery } from './page-query.ts';
 import { callList } from './lists.ts';
+import type { Steps } from '../../mesh/report/steps.ts';
 
-export function policies(survey: Survey, pageQuery: PageQuery): Sheet {
+export function* policies(survey: Survey, pageQuery: PageQuery): Steps<Sheet> {
   const namespaces = pageQuery
     .search(survey.namespaces, ({ link }) => link.id)
     .flatMap(({ cluster: { mesh }, name, mode, link }) =>
       mesh === undefined || (mode === undefined && mesh.policies.of(name).length === 0)
         ? []
-        : { mesh, name, link, answer: once(() => assessEnforce(mesh, name, survey.nowMs)) },
+        : { mesh, name, link, answer: verdict('quiet', '') },
     );
+  for (const row of pageQuery.pageOf(enforceTitle, namespaces, enforceRows).shown)
+    row.answer = yield* assessEnforce(row.mesh, row.name, survey.nowMs);
   const all = namespaces.flatMap(({ mesh, name, link }) =>
     mesh.policies.of(name).map((policy) => ({
       link,
@@ -36,13 +39,13 @@ export function policies(survey: Survey, pageQuery: PageQuery): Sheet {
     title: 'Policies',
     search: 'Namespace',
     sections: [
-      pageQuery.list('May I enforce?', namespaces, {
+      pageQuery.list(enforceTitle, namespaces, {
         empty: 'No namespace with pods has the label sigil/mesh.',
-        size: 10,
+        size: enforceRows,
         columns: {
           Namespace: ({ link }) => link,
-          Answer: ({ answer }) => badge(answer()),
-          Why: ({ answer }) => answer().reason,
+          Answer: ({ answer }) => badge(answer),
+          Why: ({ answer }) => answer.reason,
         },
       }),
       pageQuery.list('Which policies are there?', all, {
@@ -109,3 +112,6 @@ function once<T>(compute: () => T): () => T {
   let value: T | undefined;
   return () => (value ??= compute());
 }
+
+const enforceTitle = 'May I enforce?';
+const enforceRows = 10;

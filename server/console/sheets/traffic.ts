@@ -17,8 +17,9 @@ import {
 } from '../wording.ts';
 import type { PageQuery } from './page-query.ts';
 import { callList, verdictOf, workloadList } from './lists.ts';
+import { groupSteps, mapSteps, type Steps } from '../../mesh/report/steps.ts';
 
-export function traffic(survey: Survey, pageQuery: PageQuery): Sheet {
+export function* traffic(survey: Survey, pageQuery: PageQuery): Steps<Sheet> {
   const title = 'Traffic';
   if (survey.sources.meshes.length === 0)
     return {
@@ -42,7 +43,7 @@ export function traffic(survey: Survey, pageQuery: PageQuery): Sheet {
     title,
     search: 'Namespace, workload, SPIFFE ID, or “plain”',
     sections: [
-      clusterMapOf(calls),
+      yield* clusterMapOf(calls),
       pageQuery.list('May I switch to strict?', namespaces, {
         empty: 'No namespace with pods has the label sigil/mesh.',
         size: 10,
@@ -61,7 +62,7 @@ export function traffic(survey: Survey, pageQuery: PageQuery): Sheet {
   };
 }
 
-export function namespace(survey: Survey, pageQuery: PageQuery): Sheet | undefined {
+export function* namespace(survey: Survey, pageQuery: PageQuery): Steps<Sheet | undefined> {
   const found = survey.namespaces.find(({ link }) => link.id === pageQuery.id);
   if (found === undefined) return undefined;
   const { name, cluster, mode, tone } = found;
@@ -76,11 +77,11 @@ export function namespace(survey: Survey, pageQuery: PageQuery): Sheet | undefin
     },
     sections: [
       { title: 'To switch', ...(mode === 'permissive' && tone === 'good' && { code }) },
-      mapOf(calls),
+      mapOf(yield* pairsOf(calls)),
       callList(pageQuery, 'Calls', calls, noCalls),
       pageQuery.list(
         'What does the mesh label change?',
-        cluster.mesh ? namespaceFindings(cluster.mesh, name) : [],
+        cluster.mesh ? yield* namespaceFindings(cluster.mesh, name) : [],
         {
           columns: {
             Breaks: ({ breaks }) => badge(breakages[breaks]),
@@ -157,31 +158,37 @@ export function call(survey: Survey, pageQuery: PageQuery): Sheet | undefined {
 }
 
 /** Groups the workloads by namespace when there are too many pairs to draw. */
-function clusterMapOf(calls: readonly Call[]): Section {
-  if (pairsOf(calls).size <= maxArrows) return mapOf(calls);
+function* clusterMapOf(calls: readonly Call[]): Steps<Section> {
+  const pairs = yield* pairsOf(calls);
+  if (pairs.size <= maxArrows) return mapOf(pairs);
   const endOf = ({ cluster, namespaces, from, to }: Call, side: 0 | 1) => {
     const id = namespaces[side] ?? '';
     const name = id.slice(cluster.name.length + 1);
     return name === '' ? (side === 0 ? from : to) : link('namespace', id, cluster.prefix + name);
   };
-  const grouped = mapOf(calls.map((one) => ({ ...one, from: endOf(one, 0), to: endOf(one, 1) })));
+  const arrows = yield* mapSteps(calls, (call) => {
+    const { tone, state, isPast } = call;
+    return { tone, state, isPast, from: endOf(call, 0), to: endOf(call, 1) };
+  });
+  const grouped = mapOf(yield* pairsOf(arrows));
   return {
     ...grouped,
     text: words('Grouped by namespace; open one to see its workloads. ', grouped.text ?? ''),
   };
 }
 
-function pairsOf(calls: readonly Call[]) {
-  return Map.groupBy(
+type Arrow = Pick<Call, 'from' | 'to' | 'tone' | 'state' | 'isPast'>;
+
+function pairsOf(calls: readonly Arrow[]) {
+  return groupSteps(
     calls.filter(({ isPast }) => !isPast),
     ({ from, to }) => `${nameOfEnd(from)} ${nameOfEnd(to)}`,
   );
 }
 
 /** Draws one arrow per caller and callee pair, with the status of its worst call. */
-function mapOf(calls: readonly Call[]): Section {
+function mapOf(pairs: ReadonlyMap<string, readonly Arrow[]>): Section {
   const title = 'Who talks to whom?';
-  const pairs = pairsOf(calls);
   if (pairs.size === 0) return { title };
   return {
     title,

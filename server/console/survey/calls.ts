@@ -5,18 +5,18 @@ import { judgeConnection } from '../../mesh/policy/verdict.ts';
 import type { Connection } from '../../mesh/report/connection-log.ts';
 import type { Link, Verdict } from '../sheet.ts';
 import { bySeverity, dayMs, identityLink, link, sentence, verdict } from '../wording.ts';
-import { mapYielding } from './map-yielding.ts';
 import { workloadLink, type Cluster } from './pods.ts';
+import { mapSteps, type ResultOf } from '../../mesh/report/steps.ts';
 
-export type Call = Awaited<ReturnType<typeof surveyCalls>>[number];
+export type Call = ResultOf<ReturnType<typeof surveyCalls>>[number];
 
 /** Aggregates pod connections by workload, port and outcome. */
-export async function surveyCalls(cluster: Cluster, nowMs: number) {
+export function* surveyCalls(cluster: Cluster, nowMs: number) {
   const { mesh } = cluster;
   const routeOf = ({ from, to, port }: Connection) => `${nameOf(from)} ${nameOf(to)} ${port}`;
   const securedMs = new Map<string, number>();
   const groups = new Map<string, Connection[]>();
-  await mapYielding(mesh === undefined ? [] : knownConnections(mesh, () => true), (one) => {
+  yield* mapSteps(mesh === undefined ? [] : yield* knownConnections(mesh, ''), (one) => {
     const route = routeOf(one);
     if (one.outcome === 'mtls' && !securedMs.has(route)) securedMs.set(route, one.last_seen_ms);
     const key = `${route} ${one.outcome} ${one.from.spiffe_id} ${one.to.spiffe_id}`;
@@ -28,7 +28,7 @@ export async function surveyCalls(cluster: Cluster, nowMs: number) {
     if (kind === 'service') return `Service ${name}`;
     return id === '' ? 'Outside or unknown' : identityLink(id);
   };
-  const calls = await mapYielding(groups, ([key, group]) => {
+  const calls = yield* mapSteps(groups, ([key, group]) => {
     // A caller has a connection for each denied request. One that is still denied says most.
     const denied = group.find(
       (one) =>

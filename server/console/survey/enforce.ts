@@ -5,12 +5,13 @@ import { checkPolicies } from '../../mesh/policy/check-policies.ts';
 import { findAuditGap } from '../../mesh/policy/size-limit.ts';
 import type { Verdict } from '../sheet.ts';
 import { count, dayMs, sentence, span, verdict } from '../wording.ts';
+import type { Steps } from '../../mesh/report/steps.ts';
 
 /**
  * Assesses whether the audited policies of a namespace can be enforced. Answers yes only if the observations support
  * it.
  */
-export function assessEnforce(mesh: MeshView, namespace: string, nowMs: number): Verdict {
+export function* assessEnforce(mesh: MeshView, namespace: string, nowMs: number): Steps<Verdict> {
   const policies = mesh.policies.of(namespace);
   if (policies.length === 0)
     return verdict(
@@ -29,9 +30,9 @@ export function assessEnforce(mesh: MeshView, namespace: string, nowMs: number):
   if (audited.length === 0) return verdict('good', 'Already enforcing');
   // The namespace enforces first, and the cluster after it. Neither step may break a call.
   const own = audited.filter(({ isClusterWide }) => !isClusterWide);
-  const checks = (own.length < audited.length ? [own, audited] : [own]).map((drafts) =>
-    checkPolicies(mesh, namespace, drafts, nowMs - mesh.retentionMs),
-  );
+  const checks = [];
+  for (const drafts of own.length < audited.length ? [own, audited] : [own])
+    checks.push(yield* checkPolicies(mesh, namespace, drafts, nowMs - mesh.retentionMs));
   const callers = new Set(checks.flatMap(({ cutOff }) => cutOff.map(callerName)));
   if (callers.size > 0)
     return verdict(

@@ -1,12 +1,10 @@
 // A survey is a snapshot of the server's agents, pods, calls, resources and authorities, each with a status. It reads
 // only the server's memory, so it works while the database or a cluster is unreachable.
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { hasCode, messageOf } from '../../../common/errors/spiffe-error.ts';
 import type { AgentIndex } from '../../cache/agent-index.ts';
 import type { BlockIndex } from '../../cache/block-index.ts';
 import type { EntryIndex } from '../../cache/entry-index.ts';
 import type { MeshView } from '../../mesh/mesh-view.ts';
-import { recordingSinceMs } from '../../mesh/observations/coverage.ts';
 import type { ClusterRegistrar } from '../../registrar/cluster-registrar.ts';
 import type { RegistrarState } from '../../registrar/plan/registrar-state.ts';
 import { resourceReport, type FindFetch } from '../../registrar/report/resource-report.ts';
@@ -18,14 +16,19 @@ import type { Tone, Viewer } from '../sheet.ts';
 import { bySeverity, byText, link, sentence, verdict } from '../wording.ts';
 import { surveyAgent } from './agents.ts';
 import { surveyCalls, type Call } from './calls.ts';
-import { mapYielding } from './map-yielding.ts';
 import { manualEntryFinder, surveyPod, type Cluster, type SurveyedPod } from './pods.ts';
 import { createReach } from './reach.ts';
 import { assessStrict, watchedSinceMs } from './strict.ts';
 import { surveyAuthorities, surveyPartners, withoutQueries, type TrustSources } from './trust.ts';
+import { groupSteps, mapSteps, waitFor, type ResultOf } from '../../mesh/report/steps.ts';
+import { runReport } from '../../mesh/report/run-report.ts';
+import type { Clock } from '../../../common/clock/clock.ts';
+import type { Logger } from '../../../common/log/logger.ts';
 
 export interface Sources extends TrustSources {
   readonly version: string;
+  readonly clock: Clock;
+  readonly log: Logger;
   /** The path of the admin socket. */
   readonly socketPath: string;
   readonly startedMs: number;
@@ -39,11 +42,20 @@ export interface Sources extends TrustSources {
   readonly history: History;
 }
 
-export type Survey = Awaited<ReturnType<typeof takeSurvey>>;
+export type Survey = ResultOf<ReturnType<typeof surveySteps>>;
 
-/** Takes a survey of everything that the server has in memory. */
-export async function takeSurvey(sources: Sources, nowMs: number) {
-  const { registrarStates, gaps } = await readClusters(sources.registrars);
+/** Takes a survey of everything that the server has in memory. Throws as `runReport` does. */
+export function takeSurvey(sources: Sources, nowMs: number): Promise<Survey> {
+  const advice = 'give the server more memory or CPU, or use the "mesh" commands for one namespace';
+  return runReport(
+    sources,
+    { method: 'survey', namespace: '', advice },
+    surveySteps(sources, nowMs),
+  );
+}
+
+function* surveySteps(sources: Sources, nowMs: number) {
+  const { registrarStates, gaps } = yield* waitFor(readClusters(sources.registrars));
   const nodeUids = new Map(
     registrarStates.map(({ settings, model }) => [
       settings.name,
@@ -56,7 +68,7 @@ export async function takeSurvey(sources: Sources, nowMs: number) {
       .filter(({ selectors }) => selectors[0]?.type === 'spiffe_id')
       .map(({ parentId, spiffeId }) => [parentId, spiffeId]),
   );
-  const agents = await mapYielding(sources.agents.values(), (agent) =>
+  const agents = yield* mapSteps(sources.agents.values(), (agent) =>
     surveyAgent(
       agent,
       sources.reports.find(agent.spiffeId),
@@ -81,19 +93,20 @@ export async function takeSurvey(sources: Sources, nowMs: number) {
   });
   const reach = createReach(sources.entries, agents);
   const manual = manualEntryFinder(clusters.length > 0 ? sources.entries.values() : []);
-  const podsOf = (cluster: Cluster) =>
-    mapYielding(
-      cluster.registrarState.model.objects.pods.values().filter(({ account }) => account !== ''),
-      (pod) => surveyPod(cluster, pod, manual(pod), reach),
-    );
-  const pods = (await Promise.all(clusters.map(podsOf)))
-    .flat()
-    .sort((a, b) => bySeverity(a.verdict, b.verdict) || byText(a.pod.key, b.pod.key));
-  const calls = (await Promise.all(clusters.map((one) => surveyCalls(one, nowMs)))).flat();
-  const resources = await Promise.all(
-    clusters.flatMap((cluster) => surveyResources(cluster, sources.findFetch)),
-  );
-  await nextTurn();
+  const pods: SurveyedPod[] = [];
+  const calls: Call[] = [];
+  const resources = [];
+  for (const cluster of clusters) {
+    const { objects } = cluster.registrarState.model;
+    yield* mapSteps(objects.pods.values(), (pod) => {
+      if (pod.account !== '') pods.push(surveyPod(cluster, pod, manual(pod), reach));
+    });
+    for (const call of yield* surveyCalls(cluster, nowMs)) calls.push(call);
+    for (const resource of Object.values(objects.resources).flatMap((kind) => [...kind.values()]))
+      resources.push(yield* surveyResource(cluster, resource, sources.findFetch));
+  }
+  yield;
+  pods.sort((a, b) => bySeverity(a.verdict, b.verdict) || byText(a.pod.key, b.pod.key));
   return {
     sources,
     nowMs,
@@ -103,8 +116,8 @@ export async function takeSurvey(sources: Sources, nowMs: number) {
     reach,
     seesAll: true,
     agents: agents.sort((a, b) => bySeverity(a, b) || byText(a.link.name, b.link.name)),
-    namespaces: surveyNamespaces(pods, calls, sources, nowMs),
-    identities: Map.groupBy(sources.entries.values(), ({ spiffeId }) => hideTokens(spiffeId)),
+    namespaces: yield* surveyNamespaces(pods, calls, sources, nowMs),
+    identities: yield* groupSteps(sources.entries.values(), ({ spiffeId }) => hideTokens(spiffeId)),
     resources: resources.sort(bySeverity),
     authorities: surveyAuthorities(sources),
     partners: surveyPartners(sources, nowMs),
@@ -154,70 +167,66 @@ async function readClusters(registrars: readonly ClusterRegistrar[]) {
   return { registrarStates, gaps };
 }
 
-function surveyNamespaces(
+function* surveyNamespaces(
   pods: readonly SurveyedPod[],
   calls: readonly Call[],
-  { startedMs, meshes }: Sources,
+  { startedMs }: Sources,
   nowMs: number,
 ) {
-  const recordedSinceMs = new Map(
-    meshes.map((mesh) => [mesh.name, Math.min(startedMs, recordingSinceMs(mesh, nowMs))]),
-  );
-  const inbound = Map.groupBy(calls, ({ namespaces }) => namespaces[1]);
-  return [...Map.groupBy(pods, ({ namespace }) => namespace)]
-    .map(([id, members]) => {
-      const {
-        cluster,
-        pod: { namespace: name },
-      } = members[0] as SurveyedPod;
-      const { mode, labelError } = cluster.mesh?.objects.namespaces.get(name) ?? {};
-      const strict =
-        labelError !== undefined
-          ? verdict('bad', 'Wrong label', sentence(labelError))
-          : assessStrict(
-              mode,
-              members,
-              inbound.get(id) ?? [],
-              nowMs -
-                Math.max(
-                  recordedSinceMs.get(cluster.name) ?? startedMs,
-                  watchedSinceMs(members, inbound.get(id) ?? []),
-                ),
-            );
-      return {
-        ...strict,
-        link: link('namespace', id, cluster.prefix + name),
-        cluster,
-        name,
-        mode,
-        pods: members,
-      };
-    })
-    .sort(bySeverity);
+  const inbound = yield* groupSteps(calls, ({ namespaces }) => namespaces[1] ?? '');
+  const byNamespace = yield* groupSteps(pods, ({ namespace }) => namespace);
+  const namespaces = yield* mapSteps(byNamespace, ([id, members]) => {
+    const {
+      cluster,
+      pod: { namespace: name },
+    } = members[0] as SurveyedPod;
+    const { mode, labelError } = cluster.mesh?.objects.namespaces.get(name) ?? {};
+    const observations = cluster.mesh?.observations;
+    const recordedSinceMs = Math.max(
+      Math.min(startedMs, observations?.recordingSinceMs(name, nowMs) ?? startedMs),
+      observations?.lostUntilMs(name) ?? -Infinity,
+    );
+    const strict =
+      labelError !== undefined
+        ? verdict('bad', 'Wrong label', sentence(labelError))
+        : assessStrict(
+            mode,
+            members,
+            inbound.get(id) ?? [],
+            nowMs - Math.max(recordedSinceMs, watchedSinceMs(members, inbound.get(id) ?? [])),
+          );
+    return {
+      ...strict,
+      link: link('namespace', id, cluster.prefix + name),
+      cluster,
+      name,
+      mode,
+      pods: members,
+    };
+  });
+  return namespaces.sort(bySeverity);
 }
 
-function surveyResources(cluster: Cluster, findFetch: FindFetch) {
+function* surveyResource(
+  cluster: Cluster,
+  resource: Parameters<typeof resourceReport>[1],
+  findFetch: FindFetch,
+) {
   const { registrarState } = cluster;
-  const { objects, results } = registrarState.model;
-  return Object.values(objects.resources)
-    .flatMap((kind) => [...kind.values()])
-    .map(async (resource) => {
-      const verdicts = await mapYielding(results.ofSource(resource.source), (result) => ({
-        subject: result.subject,
-        ...registrationStatusOf(registrarState, result),
-      }));
-      const { reason, message } = resourceReport(registrarState, resource, verdicts, findFetch);
-      return {
-        ...verdict(toneOfReason(reason), reason, sentence(withoutQueries(message))),
-        link: link(
-          'resource',
-          `${cluster.name}/${resource.source}`,
-          cluster.prefix + resource.source,
-        ),
-        cluster,
-        resource,
-      };
-    });
+  const verdicts = yield* mapSteps(
+    registrarState.model.results.ofSource(resource.source),
+    (result) => ({
+      subject: result.subject,
+      ...registrationStatusOf(registrarState, result),
+    }),
+  );
+  const { reason, message } = resourceReport(registrarState, resource, verdicts, findFetch);
+  return {
+    ...verdict(toneOfReason(reason), reason, sentence(withoutQueries(message))),
+    link: link('resource', `${cluster.name}/${resource.source}`, cluster.prefix + resource.source),
+    cluster,
+    resource,
+  };
 }
 
 /** Returns the tone for a registration reason. */

@@ -43,6 +43,17 @@ export class PostgresObservations implements ObservationStore {
       ),
     );
   }
+
+  delete(cluster: string, keys: readonly string[], beforeMs: number): Promise<void> {
+    return this.#database.write({ nowMs: beforeMs, lock: 'observations' }, async (transaction) => {
+      await transaction.run(
+        'DELETE FROM mesh_observations WHERE cluster = $1 AND key = ANY($2::text[]) AND last_ms < $3',
+        cluster,
+        keys,
+        beforeMs,
+      );
+    });
+  }
 }
 
 const upsert = `INSERT INTO mesh_observations AS stored (cluster, key, seq, count, first_ms, last_ms, data)

@@ -44,6 +44,13 @@ export class SqliteObservations implements ObservationStore {
       ),
     );
   }
+
+  delete(cluster: string, keys: readonly string[], beforeMs: number): Promise<void> {
+    const sql = 'DELETE FROM mesh_observations WHERE cluster = ? AND key = ? AND last_ms < ?';
+    return this.#connection.write('normal', () => {
+      for (const key of keys) this.#connection.run(sql, cluster, key, beforeMs);
+    });
+  }
 }
 
 const newestPosition = 'SELECT max(seq) AS seq FROM mesh_observations WHERE cluster = ?';

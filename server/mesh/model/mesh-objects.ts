@@ -2,8 +2,10 @@
 // I/O, and a change recomputes only the rows that it affects.
 import { isDeepStrictEqual } from 'node:util';
 import type { KubeObject, Labels } from '../../../common/kube/kube-object.ts';
+import { matchesRequirements, type LabelRequirement } from '../../../common/kube/label-selector.ts';
 import { findOldNode } from '../../../mesh/webhook/old-nodes.ts';
 import type { Kind } from '../../cluster/kinds.ts';
+import { findRarestLabels } from '../../cluster/label-index.ts';
 import { Groups } from '../../cluster/groups.ts';
 import {
   readNamespace,
@@ -113,7 +115,20 @@ export class MeshObjects {
 
   podsOf(service: Service): Pod[] {
     const rarest = rarestLabel(service, this.#podsByLabel);
-    return [...this.#podsByLabel.of(rarest)].filter((pod) => selects(service, pod));
+    // Kubernetes routes no Service to a MeshWorkload by its labels.
+    return [...this.#podsByLabel.of(rarest)].filter(
+      (pod) => !pod.isExternal && selects(service, pod),
+    );
+  }
+
+  /** Returns the pods and MeshWorkloads of a namespace that a selector matches. */
+  podsMatching(namespace: string, selector: readonly LabelRequirement[]): Pod[] {
+    const podsWith = (label: string) => this.#podsByLabel.of(`${namespace} ${label}`);
+    const labels = findRarestLabels(selector, (label) => podsWith(label).size);
+    const candidates = labels?.flatMap((label) => [...podsWith(label)]) ?? [
+      ...this.podsByNamespace.of(namespace),
+    ];
+    return candidates.filter((pod) => matchesRequirements(selector, pod.labels));
   }
 
   /** Returns the pod with this key, if the Service selects it. */
@@ -153,9 +168,7 @@ export class MeshObjects {
   #indexPod(verb: Verb, pod: Pod): void {
     this.podsByNamespace[verb](pod.namespace, pod);
     if (pod.isExternal) this.stale.workloads.add(pod.key);
-    // Kubernetes routes no Service to a MeshWorkload by its labels.
-    else
-      for (const label of labelKeys(pod.namespace, pod.labels)) this.#podsByLabel[verb](label, pod);
+    for (const label of labelKeys(pod.namespace, pod.labels)) this.#podsByLabel[verb](label, pod);
     if (pod.sidecar !== undefined) this.#sidecarsByAccount[verb](pod.account, pod);
     if (pod.sidecar?.protocol === 1) this.#legacySidecars += verb === 'add' ? 1 : -1;
     this.#indexAddresses(verb, pod);

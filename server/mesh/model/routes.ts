@@ -105,7 +105,7 @@ export function memberRoutesOf(
 
 /** Returns the ports of a pod with a sidecar that do not accept mTLS. */
 export function plaintextPortsOf(
-  objects: ObjectsView,
+  objects: Pick<ObjectsView, 'hasLegacySidecars'>,
   sidecar: SidecarRecord,
 ): readonly PortRange[] {
   // A port whose server speaks first recognises mTLS only by its mark.
@@ -115,7 +115,7 @@ export function plaintextPortsOf(
 
 /** Returns why a backend cannot accept mTLS, or undefined if it can. */
 export function findPlainCause(
-  objects: ObjectsView,
+  objects: Pick<ObjectsView, 'hasLegacySidecars'>,
   { pod: { key, sidecar, networks }, port }: Backend,
 ): string | undefined {
   if (sidecar === undefined) return `pod ${key} has no sidecar`;
@@ -134,7 +134,7 @@ export function findPlainCause(
 
 /** Returns true if a backend accepts mTLS, and is strict or has policies that do not admit plaintext from every address. */
 export function refusesPlain(
-  objects: ObjectsView,
+  objects: Pick<ObjectsView, 'hasLegacySidecars'>,
   backend: Backend,
   policies: readonly ResolvedPolicy[] = [],
 ): boolean {
@@ -146,7 +146,7 @@ export function refusesPlain(
 }
 
 /** Returns false for a pod that is not about to get traffic. A Job's pod often carries the labels of a Service by accident. */
-function mayGetTraffic({ node, isReady, workload }: Pod): boolean {
+export function mayGetTraffic({ node, isReady, workload }: Pod): boolean {
   return node !== '' && (isReady || !/\/(Cron)?Job\//.test(workload));
 }
 

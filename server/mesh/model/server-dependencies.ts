@@ -1,6 +1,6 @@
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
 import type { Pod } from './facts.ts';
-import type { ObjectsView } from './mesh-objects.ts';
+import type { ReportObjects } from '../report/report-input.ts';
 
 /** A service without which the server cannot start. */
 export interface ServerDependency {
@@ -16,7 +16,7 @@ interface DependencyWarning {
 
 /** Returns the pods that serve a dependency on a port that passes their sidecar, or would if they had one. */
 export function findDependencyPods(mesh: {
-  readonly objects: ObjectsView;
+  readonly objects: ReportObjects;
   readonly dependencies?: readonly ServerDependency[] | undefined;
 }): Map<Pod, DependencyWarning> {
   const { objects, dependencies = [] } = mesh;

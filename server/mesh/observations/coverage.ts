@@ -1,13 +1,12 @@
 import type { Pod } from '../model/facts.ts';
-import type { ObjectsView } from '../model/mesh-objects.ts';
-import { everyNode, stableName, namespaceOf } from './fact.ts';
+import type { ReportObjects } from '../report/report-input.ts';
+import { everyNode, stableName } from './fact.ts';
 import type { ObservationsView } from './observation-mirror.ts';
 import { heartbeatMs } from './recorder.ts';
 
 export interface ObservedMesh {
-  readonly objects: ObjectsView;
+  readonly objects: ReportObjects;
   readonly observations: ObservationsView;
-  readonly retentionMs: number;
   isServed(node: string): boolean;
 }
 
@@ -28,14 +27,23 @@ export function hasHeartbeat(observations: ObservationsView, node: string, nowMs
   return nowMs - lastMs <= 2.5 * heartbeatMs;
 }
 
-/** Returns the overflows of these pods' workloads and the past outages of their nodes. */
-export function gapsOf({ observations }: ObservedMesh, pods: readonly Pod[]): Gap[] {
+/** Returns the losses of these namespaces, the overflows of these pods' workloads and the past outages of their nodes. */
+export function gapsOf(
+  { observations }: ObservedMesh,
+  pods: readonly Pod[],
+  namespaces = [...new Set(pods.map(({ namespace }) => namespace))],
+): Gap[] {
+  const droppedUntilMs = Math.max(...namespaces.map((name) => observations.lostUntilMs(name)));
   const workloads = new Set(pods.map(({ workload }) => stableName(workload)));
   const overflows = [...workloads].flatMap((name) => observations.find('overflow', name) ?? []);
   const nodes = new Set(pods.map(({ node }) => node));
   const outages = [...nodes].flatMap((node) => observations.find('gap', node) ?? []);
   const lost = observations.find('gap', everyNode);
   return [
+    ...[droppedUntilMs].filter(Number.isFinite).map((untilMs) => ({
+      message: `the server had no space for all calls until ${timeText(untilMs)}, so some are missing`,
+      until_ms: untilMs,
+    })),
     ...(lost === undefined ? [] : [lost]).map(({ fromMs, lastMs }) => ({
       message: `the server was replaced before it had stored all calls from ${timeText(fromMs)} to ${timeText(lastMs)}, so some may be missing`,
       until_ms: lastMs,
@@ -62,8 +70,8 @@ export function namespaceGaps(mesh: ObservedMesh, namespace: string, nowMs: numb
   );
   const running = new Set(meshed.map(({ workload }) => stableName(workload)));
   const stopped = mesh.observations
-    .all('overflow')
-    .filter(({ workload }) => namespaceOf(workload) === namespace && !running.has(workload));
+    .all('overflow', namespace)
+    .filter(({ workload }) => !running.has(workload));
   const ongoing = [
     ...disconnected.map(
       (node) =>
@@ -75,7 +83,7 @@ export function namespaceGaps(mesh: ObservedMesh, namespace: string, nowMs: numb
   ];
   return [
     ...ongoing.sort().map((message) => ({ message, until_ms: nowMs })),
-    ...gapsOf(mesh, meshed),
+    ...gapsOf(mesh, meshed, [namespace]),
     ...stopped.map(overflowGap),
   ];
 }
@@ -95,18 +103,7 @@ export function watchedSinceMs(mesh: ObservedMesh, namespace: string, nowMs: num
       ),
     );
   if (meshed.length === 0) return nowMs;
-  return starts.reduce((a, b) => Math.max(a, b), recordingSinceMs(mesh, nowMs));
-}
-
-/** Returns the time at which the first server began recording, limited to the retention period. */
-export function recordingSinceMs(
-  { observations, retentionMs }: ObservedMesh,
-  nowMs: number,
-): number {
-  const firstMs = observations
-    .all('node')
-    .reduce((first, one) => Math.min(first, one.firstMs), nowMs);
-  return Math.max(firstMs, nowMs - retentionMs);
+  return starts.reduce((a, b) => Math.max(a, b), observations.recordingSinceMs(namespace, nowMs));
 }
 
 function overflowGap({ workload, lastMs }: { workload: string; lastMs: number }): Gap {

@@ -4,10 +4,10 @@
  */
 import { hash } from 'node:crypto';
 import type { Labels } from '../../../common/kube/kube-object.ts';
-import { isPlausible } from '../../../mesh/connections/connection-total.ts';
+import { isOutbound, isPlausible } from '../../../mesh/connections/connection-total.ts';
 import { requestOf } from '../../../mesh/connections/requests.ts';
 import type { SidecarReport } from '../../../mesh/xds/sidecar-report.ts';
-import { isOutbound, type Connection } from '../report/connection-log.ts';
+import type { Connection } from '../report/connection-log.ts';
 
 type Edge = Omit<Connection, 'count' | 'last_seen_ms'>;
 
@@ -28,10 +28,14 @@ export type Fact =
   /** The last report of an agent about its sidecars. `node` is the node's UID. */
   | ({ readonly kind: 'sidecars'; readonly node: string } & SidecarReport)
   /** The node's agent was connected to no server. The latest such period is from `fromMs` to the row's `lastMs`. */
-  | { readonly kind: 'gap'; readonly node: string; readonly fromMs: number };
+  | { readonly kind: 'gap'; readonly node: string; readonly fromMs: number }
+  /** The namespaces that exist. Servers before 0.6 pass over an unknown kind that has a `node`. */
+  | { readonly kind: 'namespaces'; readonly node: string; readonly names: readonly string[] };
 
 /** The `node` of a gap in which a server lost what it had recorded. */
 export const everyNode = '*';
+/** The `node` of a gap whose rows did not fit into the traffic Secret. */
+export const droppedRows = '*dropped';
 
 export type Observation<Kind extends Fact['kind'] = Fact['kind']> = Extract<
   Fact,
@@ -73,6 +77,12 @@ export function laneOf(fact: Fact): string {
   return `${reporter} ${fact.outcome}`;
 }
 
+/** Returns the namespace whose sidecar reported a fact; for one about nodes, the empty string. */
+export function ownerOf(fact: Fact): string {
+  if (fact.kind !== 'connection') return 'workload' in fact ? namespaceOf(fact.workload) : '';
+  return namespaceOf((isOutbound(fact.outcome) ? fact.from : fact.to).name);
+}
+
 /** Returns false for a row that a server of version 0.3 stored without today's checks. */
 export function isValid(fact: Fact): boolean {
   if (fact.kind !== 'connection')
@@ -99,7 +109,8 @@ export function stableName(workload: string): string {
 
 /** Returns the namespace from the `NAMESPACE/…` name of a pod, Service or workload. */
 export function namespaceOf(name: string): string {
-  return name.split('/', 1)[0] ?? '';
+  const slash = name.indexOf('/');
+  return slash < 0 ? name : name.slice(0, slash);
 }
 
 /** A namespace, a kind and a name. */

@@ -1,16 +1,34 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Clock } from '../../../common/clock/clock.ts';
 import type { ObservationStore, ObservationUpdate } from '../../datastore/observation-store.ts';
-import { Groups } from '../../cluster/groups.ts';
-import { isValid, keyOf, laneOf, subjectOf, type Fact, type Observation } from './fact.ts';
+import type { ObjectsView } from '../model/mesh-objects.ts';
+import { inTurns } from '../report/steps.ts';
+import {
+  droppedRows,
+  everyNode,
+  isValid,
+  keyOf,
+  ownerOf,
+  stableName,
+  subjectOf,
+  type Fact,
+  type Observation,
+} from './fact.ts';
 import { mergeSightings } from './merge-sightings.ts';
+import { ObservationRows } from './observation-rows.ts';
 import { RowQuota } from './row-quota.ts';
+import { findRepeatedRuns } from './runs.ts';
 
 interface MirrorOptions {
   readonly cluster: string;
   readonly store: ObservationStore;
   readonly retentionMs: number;
   readonly clock: Clock;
+  readonly objects: Pick<ObjectsView, 'namespaces' | 'podsByNamespace'>;
+  /** Returns true while `objects` has every namespace and pod. */
+  readonly isClusterKnown: () => boolean;
+  /** False where a namespace is only a name in files, which may be missing for a moment. */
+  readonly forgetsNamespaces: boolean;
 }
 
 interface Sighting {
@@ -21,27 +39,46 @@ interface Sighting {
 
 type Pending = Omit<ObservationUpdate, 'data'> & { readonly fact: Fact };
 
-export type ObservationsView = Pick<ObservationMirror, 'find' | 'all' | 'sync'>;
+export type ObservationsView = Pick<
+  ObservationMirror,
+  'find' | 'all' | 'sync' | 'recordingSinceMs' | 'lostUntilMs'
+>;
 
-/** The stored observations of a cluster, in memory. Writes are batched, and become visible only once they are read back from the database, as on other servers. */
+/**
+ * The stored observations of a cluster, in memory. Writes are batched, and become visible only once
+ * they are read back from the database, as on other servers.
+ *
+ * Memory follows the living cluster. The rows of a deleted namespace stay in the database, and are
+ * read again if it returns. If the others are still too many, the largest namespace loses its
+ * oldest, and `lostUntilMs` says so.
+ */
 export class ObservationMirror {
   /** Whether the last `sync` failed, so that the rows may be outdated. */
   isFailing = false;
   readonly #options: MirrorOptions;
-  readonly #rows = new Map<string, Observation>();
+  readonly #rows = new ObservationRows();
   readonly #pending = new Map<string, Pending>();
   /** The updates that are no longer pending, and have not been read back yet. */
   readonly #written = new Map<string, Pending>();
-  /** The keys of the stored rows. */
-  readonly #lanes = new Groups<string>();
+  /** By deleted namespace: a position before its rows, and when one was last seen. */
+  readonly #forgotten = new Map<string, { readonly position: number; readonly lastMs: number }>();
+  /** By namespace: the last time of a row for which there was no memory. */
+  readonly #evictedUntilMs = new Map<string, number>();
   readonly #quota = new RowQuota();
   /** By kind and subject: the keys that `find` has hashed. A status looks up the rows of a node for each of its pods. */
   readonly #keys = new Map<string, Map<string, string>>();
   #position = 0;
+  #firstNodeMs = Infinity;
+  #wasClusterKnown = false;
+  #notedNamespaces = '';
   #syncing: Promise<unknown> = Promise.resolve();
 
   constructor(options: MirrorOptions) {
     this.#options = options;
+  }
+
+  get size(): number {
+    return this.#rows.size;
   }
 
   find<Kind extends Fact['kind']>(kind: Kind, subject: string): Observation<Kind> | undefined {
@@ -51,12 +88,25 @@ export class ObservationMirror {
     return this.#rows.get(key) as Observation<Kind> | undefined;
   }
 
-  all<Kind extends Fact['kind']>(kind: Kind): Observation<Kind>[] {
-    return [...this.#rows.values().filter((row) => row.kind === kind)] as Observation<Kind>[];
+  /** Returns the rows of a kind that concern a namespace; for the empty one, all. */
+  all<Kind extends Fact['kind']>(kind: Kind, namespace = ''): Observation<Kind>[] {
+    return this.#rows.about(namespace).filter((row) => row.kind === kind) as Observation<Kind>[];
   }
 
   inLaneOf(fact: Fact): Observation[] {
-    return [...this.#lanes.of(laneOf(fact))].flatMap((key) => this.#rows.get(key) ?? []);
+    return this.#rows.inLaneOf(fact);
+  }
+
+  /** Returns the time up to which rows of a namespace were dropped for lack of space. */
+  lostUntilMs(namespace: string): number {
+    const inSecret = this.find('gap', droppedRows)?.lastMs ?? -Infinity;
+    return Math.max(inSecret, this.#evictedUntilMs.get(namespace) ?? -Infinity);
+  }
+
+  /** Returns the time since which the servers have recorded a namespace, and still have the rows. */
+  recordingSinceMs(namespace: string, nowMs: number): number {
+    const keptSinceMs = Math.max(nowMs - this.#options.retentionMs, this.lostUntilMs(namespace));
+    return Math.min(nowMs, Math.max(this.#firstNodeMs, keptSinceMs));
   }
 
   /** Queues a sighting for the next `sync`. Returns false if its row does not fit. */
@@ -72,7 +122,9 @@ export class ObservationMirror {
   /** Writes what is pending, then reads what any server wrote. With `due`, updates that can wait stay pending. */
   sync(what: 'all' | 'due'): Promise<void> {
     const syncing = this.#syncing.then(async () => {
+      const isReadable = this.#followNamespaces();
       await this.#write(what);
+      if (!isReadable) return;
       await this.#read();
       this.#written.clear();
     });
@@ -83,20 +135,109 @@ export class ObservationMirror {
     return syncing;
   }
 
-  /** Deletes the rows that were not seen within the retention period, and returns their number. */
-  prune(): Promise<number> {
+  /**
+   * Deletes the rows that were not seen within the retention period, and returns their number. It
+   * also deletes those of ended runs that later runs repeat.
+   */
+  async prune(): Promise<number> {
     const { store, cluster, clock, retentionMs } = this.#options;
     const beforeMs = Math.floor(clock.now() - retentionMs);
-    for (const [key, row] of this.#rows) {
-      if (row.lastMs >= beforeMs || this.#pending.has(key)) continue;
-      this.#rows.delete(key);
-      this.#lanes.delete(laneOf(row), key);
+    for (const owner of this.#rows.owners()) {
+      const expired = this.#rows
+        .ownedBy(owner)
+        .filter(
+          ([key, row]) =>
+            (row.lastMs < beforeMs || this.#isOutdated(row)) && !this.#pending.has(key),
+        );
+      for (const [key, row] of [...expired]) this.#forget(key, row);
+      await this.#deleteRepeatedRuns(owner);
     }
+    for (const [name, { lastMs }] of this.#forgotten)
+      if (lastMs < beforeMs) this.#forgotten.delete(name);
+    for (const [name, untilMs] of this.#evictedUntilMs)
+      if (untilMs < beforeMs) this.#evictedUntilMs.delete(name);
     this.#keys.clear();
-    this.#quota.clear();
-    for (const row of this.#rows.values()) this.#charge(row);
-    for (const { fact } of this.#pending.values()) this.#charge(fact);
     return store.prune(cluster, beforeMs);
+  }
+
+  async #deleteRepeatedRuns(namespace: string): Promise<void> {
+    const { store, cluster, clock, objects, isClusterKnown } = this.#options;
+    if (!isClusterKnown()) return;
+    const beforeMs = Math.floor(clock.now() - settledMs);
+    const pods = objects.podsByNamespace.of(namespace).values();
+    const running = new Set(pods.map(({ workload }) => stableName(workload)));
+    const keys = await inTurns(
+      findRepeatedRuns(
+        [...this.#rows.ownedBy(namespace)],
+        ({ workload, lastMs }) => lastMs < beforeMs && !running.has(workload),
+      ),
+    );
+    for (let start = 0; start < keys.length; start += pageSize) {
+      const page = keys.slice(start, start + pageSize);
+      await store.delete(cluster, page, beforeMs);
+      for (const key of page) {
+        const row = this.#rows.get(key);
+        if (row !== undefined && row.lastMs < beforeMs) this.#forget(key, row);
+      }
+      await nextTurn();
+    }
+  }
+
+  /** Drops the rows of deleted namespaces. Returns false until it is known which ones exist. */
+  #followNamespaces(): boolean {
+    const { objects, isClusterKnown, forgetsNamespaces, clock } = this.#options;
+    if (!forgetsNamespaces) return true;
+    this.#wasClusterKnown ||= isClusterKnown();
+    if (!this.#wasClusterKnown) return false;
+    const names = [...objects.namespaces.keys()];
+    if (names.join() !== this.#notedNamespaces || !this.find('namespaces', everyNode))
+      this.note({ kind: 'namespaces', node: everyNode, names }, { atMs: Math.floor(clock.now()) });
+    this.#notedNamespaces = names.join();
+    for (const owner of this.#rows.owners().filter((name) => this.#isDeleted(name)))
+      for (const [key, row] of [...this.#rows.ownedBy(owner)]) this.#setAside(key, row, 0);
+    for (const name of names) {
+      this.#position = Math.min(this.#position, this.#forgotten.get(name)?.position ?? Infinity);
+      this.#forgotten.delete(name);
+    }
+    return true;
+  }
+
+  #isDeleted(namespace: string): boolean {
+    const { objects, forgetsNamespaces } = this.#options;
+    return forgetsNamespaces && namespace !== '' && !objects.namespaces.has(namespace);
+  }
+
+  /** The report of a replaced node is large, and has long ceased to count. */
+  #isOutdated({ kind, lastMs }: Observation): boolean {
+    return kind === 'sidecars' && lastMs < this.#options.clock.now() - settledMs;
+  }
+
+  /** Forgets a row of a deleted namespace, which is stored after `position`. */
+  #setAside(key: string, row: Observation, position: number): void {
+    const known = this.#forgotten.get(ownerOf(row)) ?? { position, lastMs: row.lastMs };
+    this.#forgotten.set(ownerOf(row), {
+      position: Math.min(known.position, position),
+      lastMs: Math.max(known.lastMs, row.lastMs),
+    });
+    if (this.#rows.get(key) !== undefined || this.#written.has(key)) this.#forget(key, row);
+  }
+
+  #forget(key: string, row: Observation): void {
+    this.#rows.delete(key);
+    this.#quota.release(keyOf(row.kind, subjectOf(row)), row);
+  }
+
+  #evictOldest(): void {
+    while (this.#quota.isOverdrawn) {
+      const owners = this.#rows.owners().filter((name) => name !== '');
+      const [largest] = owners.sort((a, b) => this.#quota.usedBy(b) - this.#quota.usedBy(a));
+      if (largest === undefined) return;
+      for (const [key, row] of [...this.#rows.ownedBy(largest).take(pageSize / 10)]) {
+        this.#forget(key, row);
+        const untilMs = Math.max(row.lastMs, this.#evictedUntilMs.get(largest) ?? -Infinity);
+        this.#evictedUntilMs.set(largest, untilMs);
+      }
+    }
   }
 
   #findLatest(key: string): Pick<Pending, 'fact' | 'lastMs'> | undefined {
@@ -115,11 +256,6 @@ export class ObservationMirror {
       minCount: Math.max(before.minCount, update.minCount),
       firstMs: Math.min(before.firstMs, update.firstMs),
     });
-  }
-
-  /** Charges a row under today's key, so that the rows which version 0.3 stored for each short-lived pod count once. */
-  #charge(fact: Fact): void {
-    this.#quota.add(keyOf(fact.kind, subjectOf(fact)), fact);
   }
 
   async #write(what: 'all' | 'due'): Promise<void> {
@@ -155,19 +291,29 @@ export class ObservationMirror {
     for (let isMore = true; isMore;) {
       const rows = await store.since(cluster, this.#position, pageSize);
       for (const { key, position, data, ...seen } of rows) {
-        const fact = JSON.parse(data) as Fact;
+        this.#take(key, Object.assign(JSON.parse(data) as Fact, seen));
         this.#position = position;
-        if (!isValid(fact)) continue;
-        this.#rows.set(key, { ...fact, ...seen });
-        this.#lanes.add(laneOf(fact), key);
-        this.#charge(fact);
       }
+      this.#evictOldest();
       isMore = rows.length === pageSize;
       if (isMore) await nextTurn();
     }
   }
+
+  #take(key: string, row: Observation): void {
+    if (!isValid(row) || this.#isOutdated(row)) return;
+    if (this.#isDeleted(ownerOf(row))) return this.#setAside(key, row, this.#position);
+    if (row.kind === 'node') this.#firstNodeMs = Math.min(this.#firstNodeMs, row.firstMs);
+    this.#rows.set(key, row);
+    // Version 0.3 stored a row for each short-lived pod. Under today's key they count once.
+    const todaysKey = keyOf(row.kind, subjectOf(row));
+    // Passing `key` where it is equal saves a copy of that string.
+    this.#quota.add(todaysKey === key ? key : todaysKey, row);
+  }
 }
 
+/** After this long, no agent reports anything more about a pod or a node that is gone. */
+const settledMs = 3_600_000;
 const pageSize = 1_000;
 /** How long a repeated mTLS connection may wait. These are nearly all updates, and a delay makes no report more optimistic. */
 const maxDelayMs = 30_000;

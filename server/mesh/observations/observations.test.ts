@@ -5,6 +5,7 @@ import { meshPod, meshService } from '../../../testkit/mesh/mesh-world.ts';
 import { idOf } from '../../../testkit/mesh/mesh.ts';
 import { workloadConnections } from './connections.ts';
 import type { Fact } from './fact.ts';
+import { inTurns } from '../report/steps.ts';
 
 const dayMs = 86_400_000;
 const prove = 'mesh prove $SOCKET -from shop/web -to shop/orders -wait 0s';
@@ -36,13 +37,13 @@ test('a connection report is counted once when it is repeated to the same server
     await report(webToOrders({ count: 3, added: 3 }));
     await report(webToOrders({ count: 4, added: 4 }));
     remove('Pod', 'shop/web-1');
-    const lastSeenMs = workloadConnections(mesh, () => true)[0]?.last_seen_ms ?? 0;
+    const lastSeenMs = (await inTurns(workloadConnections(mesh, '')))[0]?.last_seen_ms ?? 0;
     const second = await startServer();
     await second.observations.sync('all');
     second.report('uid-n1', { ...webToOrders({ count: 4, added: 0 }), last_seen_ms: lastSeenMs });
     await clock.advance(35_000);
     assert.deepEqual(
-      workloadConnections(mesh, () => true).map(({ count }) => count),
+      (await inTurns(workloadConnections(mesh, ''))).map(({ count }) => count),
       [4],
     );
   }));
@@ -51,7 +52,7 @@ test('the total of an agent that sends no increments is a lower bound of the cou
   withReportingShop(t, async ({ report, mesh }) => {
     for (const count of [3, 3, 7]) await report(webToOrders({ count, added: 0 }));
     assert.deepEqual(
-      workloadConnections(mesh, () => true).map(({ count }) => count),
+      (await inTurns(workloadConnections(mesh, ''))).map(({ count }) => count),
       [7],
     );
   }));
@@ -80,7 +81,9 @@ test('observations survive a database outage, and are pruned after the retention
     merge.mock.restore();
     await clock.advance(2_000);
     assert.equal(await mesh.observations.prune(), 1);
-    const kept = workloadConnections(mesh, ({ last_seen_ms: lastMs }) => lastMs <= clock.now());
+    const kept = await inTurns(
+      workloadConnections(mesh, '', ({ last_seen_ms: lastMs }) => lastMs <= clock.now()),
+    );
     assert.deepEqual(
       kept.map(({ port }) => port),
       [3, 2],
@@ -93,7 +96,7 @@ test('the observations of a port scan are limited, displace no caller, and are r
       ...Array.from({ length: 1_100 }, (_, port) => webToOrders({ port, outcome: 'port_closed' })),
     );
     await report(webToOrders());
-    assert.equal(workloadConnections(mesh, () => true).length, 1_025);
+    assert.equal((await inTurns(workloadConnections(mesh, ''))).length, 1_025);
     assert.match(
       (await run(prove, { clock })).out,
       /Not proved: shop\/Deployment\/orders had too many kinds/,
@@ -116,7 +119,7 @@ test('the bare pods and Jobs of one identity share a row for each kind, as calle
       );
     }
     assert.deepEqual(
-      workloadConnections(mesh, () => true).map(({ count }) => count),
+      (await inTurns(workloadConnections(mesh, ''))).map(({ count }) => count),
       [2, 2, 2, 2],
     );
     assert.equal(mesh.observations.all('workload').length, 1);

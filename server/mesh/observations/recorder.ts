@@ -1,5 +1,6 @@
+import { isOutbound } from '../../../mesh/connections/connection-total.ts';
 import { boundedRequest, requestOf } from '../../../mesh/connections/requests.ts';
-import { isOutbound, type Report } from '../report/connection-log.ts';
+import type { Report } from '../report/connection-log.ts';
 import { sharedName, stableName, type Fact } from './fact.ts';
 import type { ObservationMirror } from './observation-mirror.ts';
 

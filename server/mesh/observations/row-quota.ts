@@ -1,5 +1,5 @@
-import { isOutbound } from '../report/connection-log.ts';
-import { laneOf, namespaceOf, type Fact } from './fact.ts';
+import { isOutbound } from '../../../mesh/connections/connection-total.ts';
+import { laneOf, namespaceOf, ownerOf, type Fact } from './fact.ts';
 
 /** A group of rows that share a limit. */
 type Bucket = readonly [name: string, limit: number];
@@ -10,13 +10,18 @@ type Bucket = readonly [name: string, limit: number];
  */
 export class RowQuota {
   /** What each row was charged, by key. */
-  readonly #rows = new Map<string, { readonly buckets: Bucket[]; readonly units: number }>();
+  readonly #units = new Map<string, number>();
   readonly #used = new Map<string, number>();
+
+  /** True if more is charged than a server holds in memory. Only `add` and reserves cause that. */
+  get isOverdrawn(): boolean {
+    return (this.#used.get(cluster[0]) ?? 0) > maxHeldUnits;
+  }
 
   /** Charges a row that is new or has changed. Returns false, and charges nothing, if it does not fit. */
   admit(key: string, fact: Fact): boolean {
     const [buckets, units] = [bucketsOf(fact), unitsOf(fact)];
-    const more = units - (this.#rows.get(key)?.units ?? 0);
+    const more = units - (this.#units.get(key) ?? 0);
     const fits = ([name, limit]: Bucket) => (this.#used.get(name) ?? 0) + more <= limit;
     const isReserved = fits([`namespace ${ownerOf(fact)}`, reservedUnits]);
     if (more > 0 && !buckets.every((one) => fits(one) || (one === cluster && isReserved)))
@@ -30,21 +35,26 @@ export class RowQuota {
     this.#charge(key, bucketsOf(fact), unitsOf(fact));
   }
 
-  clear(): void {
-    this.#rows.clear();
-    this.#used.clear();
+  release(key: string, fact: Fact): void {
+    this.#charge(key, bucketsOf(fact), 0);
   }
 
-  #charge(key: string, buckets: Bucket[], units: number): void {
-    const before = this.#rows.get(key);
-    for (const [name] of before?.buckets ?? []) this.#use(name, -(before?.units ?? 0));
-    for (const [name] of buckets) this.#use(name, units);
-    this.#rows.set(key, { buckets, units });
+  usedBy(namespace: string): number {
+    return this.#used.get(`namespace ${namespace}`) ?? 0;
   }
 
-  #use(name: string, units: number): void {
-    this.#used.set(name, (this.#used.get(name) ?? 0) + units);
+  /** The facts of one key have the same buckets, so only the difference is charged. */
+  #charge(key: string, buckets: readonly Bucket[], units: number): void {
+    const more = units - (this.#units.get(key) ?? 0);
+    if (more === 0) return;
+    for (const [name] of buckets) setCount(this.#used, name, (this.#used.get(name) ?? 0) + more);
+    setCount(this.#units, key, units);
   }
+}
+
+function setCount(counts: Map<string, number>, key: string, count: number): void {
+  if (count > 0) counts.set(key, count);
+  else counts.delete(key);
 }
 
 /** Half of a namespace's rows are kept for the calls that policies are made from. A full namespace can still record its overflows. */
@@ -66,20 +76,19 @@ function bucketsOf(fact: Fact): Bucket[] {
   ];
 }
 
-function ownerOf(fact: Fact): string {
-  if (fact.kind !== 'connection') return 'workload' in fact ? namespaceOf(fact.workload) : '';
-  return namespaceOf((isOutbound(fact.outcome) ? fact.from : fact.to).name);
-}
-
 /** A namespace's row counts once for each KiB, so an ordinary one counts once. */
 function unitsOf(fact: Fact): number {
-  return 'node' in fact ? 1 : Math.ceil(JSON.stringify(fact).length / 1024);
+  if ('node' in fact) return 1;
+  // A stored row has these too, and must count as the fact that it was admitted as.
+  const withoutTimes = { ...fact, count: undefined, firstMs: undefined, lastMs: undefined };
+  return Math.ceil(JSON.stringify(withoutTimes).length / 1024);
 }
 
 const maxPerLane = 1_024;
 const maxPerPeer = 10_000;
 const maxPerNamespace = 50_000;
 const cluster: Bucket = ['cluster', 100_000];
+const maxHeldUnits = 150_000;
 /** What a namespace may store even in a full cluster. */
 const reservedUnits = 1_000;
 const maxOverflows = 5_000;

@@ -21,6 +21,7 @@ import {
 import { idOf } from '../../../testkit/mesh/mesh.ts';
 import { temporaryFolder } from '../../../testkit/temporary-folder.ts';
 import { assessEnforce } from '../../console/survey/enforce.ts';
+import { inTurns } from '../report/steps.ts';
 
 const from = [{ serviceAccount: 'web' }];
 const networks = (...cidrs: string[]) => ({ from: [{ plaintext: true, cidrs }] });
@@ -51,7 +52,8 @@ function reportsOf({ run, mesh, clock }: Shop) {
       if (code !== 0) return 'denied';
       return (await call(`policy check -f - -failOnGaps ${flags}`, policy)).code ? 'gap' : 'passes';
     },
-    mayEnforce: (hours = 1) => assessEnforce(mesh, 'shop', clock.now() + hours * 3_700_000).state,
+    mayEnforce: async (hours = 1) =>
+      (await inTurns(assessEnforce(mesh, 'shop', clock.now() + hours * 3_700_000))).state,
   };
 }
 
@@ -88,9 +90,9 @@ scenario(
     await after(withHttp);
     await apply(policy);
     await report(webToOrders());
-    assert.deepEqual([await check(policy), mayEnforce()], ['passes', 'Yes']);
+    assert.deepEqual([await check(policy), await mayEnforce()], ['passes', 'Yes']);
     await report(webToOrders({ outcome: 'would_deny', detail: 'GET /api/…' }));
-    assert.deepEqual([await check(policy), mayEnforce()], ['gap', 'Cannot tell']);
+    assert.deepEqual([await check(policy), await mayEnforce()], ['gap', 'Cannot tell']);
     assert.match(await say('connections'), /policy: unknown: .*the whole path is not known/);
     assert.match(await say('policy suggest -namespace shop'), /WARNING: cannot tell .* port 8080/);
   },
@@ -110,7 +112,7 @@ scenario(
     await report(webToOrders());
     assert.deepEqual(await checks(), ['gap', 'gap', 'gap']);
     assert.deepEqual(await checks('-since 1s'), ['passes', 'passes', 'gap']);
-    assert.deepEqual([mayEnforce(), mayEnforce(25)], ['Cannot tell', 'Yes']);
+    assert.deepEqual([await mayEnforce(), await mayEnforce(25)], ['Cannot tell', 'Yes']);
   },
 );
 
@@ -120,7 +122,7 @@ scenario(
     const policy = audited(networks('10.0.0.0/8'));
     await apply(policy);
     await report(plain(''));
-    assert.deepEqual([await check(policy), mayEnforce()], ['gap', 'Cannot tell']);
+    assert.deepEqual([await check(policy), await mayEnforce()], ['gap', 'Cannot tell']);
     assert.equal(await check(audited({ from: [{ plaintext: true }] })), 'passes');
   },
 );
@@ -145,7 +147,7 @@ scenario(
     cluster.put(clusterPoliciesPath, { metadata: { name: 'baseline', uid: 'b' }, spec });
     await apply(audited());
     await report(webToOrders());
-    assert.deepEqual([await check(audited()), mayEnforce()], ['denied', 'Not yet']);
+    assert.deepEqual([await check(audited()), await mayEnforce()], ['denied', 'Not yet']);
     assert.match(await say('connections'), /would_deny: no rule of policy shop\/orders allows/);
     assert.match(await say('policy suggest -namespace shop'), /ADDED: Observed calls/);
   },

@@ -1,25 +1,30 @@
 import { messageOf } from '../../../common/errors/spiffe-error.ts';
 import type { MeshView } from '../mesh-view.ts';
 import type { Pod } from '../model/facts.ts';
-import { plainAccess } from '../report/pod-mesh-status.ts';
+import { findMeshStatus, plainAccess } from '../report/pod-mesh-status.ts';
+import { waitFor } from '../report/steps.ts';
 
 type Note = Readonly<Record<'cluster' | 'pod' | 'message', string>>;
 
 /** Says how far the present blocks have come, and where `spiffeId` can get around them. `isPending` is true if waiting may help. */
-export async function blockReport(meshes: readonly MeshView[], spiffeId: string) {
+export function* blockReport(meshes: readonly MeshView[], spiffeId: string) {
   const [unreached, plaintext, holders]: [Note[], Note[], Note[]] = [[], [], []];
   let [acknowledged, isPending] = [0, false];
   for (const mesh of meshes) {
     const cluster = mesh.name;
-    await Promise.all([mesh.refresh(), mesh.observations.sync('all')]).catch((error: unknown) =>
-      unreached.push({
-        cluster,
-        pod: '',
-        message: `pods may be missing here: ${messageOf(error)}`,
-      }),
+    yield* waitFor(
+      Promise.all([mesh.refresh(), mesh.observations.sync('all')]).catch((error: unknown) =>
+        unreached.push({
+          cluster,
+          pod: '',
+          message: `pods may be missing here: ${messageOf(error)}`,
+        }),
+      ),
     );
-    const pods = [...mesh.meshStatuses()].map(([pod]) => pod);
+    const pods = [...mesh.objects.pods.values()];
     for (const pod of pods.sort((a, b) => (a.key < b.key ? -1 : 1))) {
+      yield;
+      if (findMeshStatus(mesh, pod) === undefined) continue;
       const note = (message: string) => ({ cluster, pod: pod.key, message });
       const open = plainAccess(pod, mesh.policies.of(pod.namespace));
       if (open !== '') plaintext.push(note(open));

@@ -1,9 +1,9 @@
 /** Finds the blocks that a report should name. None of this needs a running pod. */
-import type { MeshView } from '../mesh-view.ts';
+import type { ReportInput } from '../report/report-input.ts';
 import { namespaceOf } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
 
-type Mesh = Pick<MeshView, 'callers' | 'observations'>;
+type Mesh = Pick<ReportInput, 'callers' | 'observations'>;
 
 export function blockText(id: string): string {
   return `${id} is blocked; "sigil unblock" lifts that`;
@@ -13,12 +13,10 @@ export function blockText(id: string): string {
 export function blocksAround(mesh: Mesh, namespace: string): string[] {
   const blocked = [...mesh.callers.blocked].sort();
   if (namespace === '' || blocked.length === 0) return blocked;
-  const ends = observedEnds(mesh).filter((pair) =>
-    pair.some(({ name }) => namespaceOf(name) === namespace),
-  );
+  const ends = observedEnds(mesh, namespace);
   const related = new Set([
     ...mesh.callers.callersOf({ namespace }, namespace),
-    ...ends.flat().map((end) => end.spiffe_id),
+    ...ends.map((end) => end.spiffe_id),
   ]);
   // Registration no longer knows the ID of a deleted account.
   return blocked.filter((id) => related.has(id) || id.includes(`/ns/${namespace}/sa/`));
@@ -28,13 +26,11 @@ export function blocksAround(mesh: Mesh, namespace: string): string[] {
 export function blockHint(mesh: Mesh, key: string): string {
   if (mesh.callers.blocked.size === 0) return '';
   const [namespace = '', name = ''] = key.split('/');
-  const seen = observedEnds(mesh)
-    .flat()
-    .filter(
-      (end) =>
-        end.name === key ||
-        (namespaceOf(end.name) === namespace && end.workload.endsWith(`/${name}`)),
-    );
+  const seen = observedEnds(mesh, namespace).filter(
+    (end) =>
+      end.name === key ||
+      (namespaceOf(end.name) === namespace && end.workload.endsWith(`/${name}`)),
+  );
   const ids = new Set([
     ...mesh.callers.callersOf({ serviceAccount: name }, namespace),
     ...seen.map((end) => end.spiffe_id),
@@ -55,6 +51,6 @@ export function omittedCallers({ callers }: Mesh, calls: readonly Connection[]):
     );
 }
 
-function observedEnds({ observations }: Mesh) {
-  return observations.all('connection').map(({ from, to }) => [from, to]);
+function observedEnds({ observations }: Mesh, namespace: string) {
+  return observations.all('connection', namespace).flatMap(({ from, to }) => [from, to]);
 }

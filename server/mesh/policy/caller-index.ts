@@ -32,12 +32,20 @@ export function referenceOf(caller: PolicyCaller, namespace: string): string {
 /** The reference of every caller that is named by the labels of its namespace. */
 const selectorReference = 'the namespaceSelector of a caller';
 
-export type CallersView = Readonly<Omit<CallerIndex, `set${string}` | 'entryChanged' | 'onChange'>>;
+export type CallersView = Readonly<
+  Pick<
+    CallerIndex,
+    'blocked' | 'isSelected' | 'namespacesMatching' | 'findNamespaces' | 'callersOf' | 'callerFor'
+  >
+>;
 
 /** Resolves the callers that policies name to the SPIFFE IDs that they have now. */
 export class CallerIndex {
-  /** Called with each reference that may resolve differently than before. */
-  onChange: (reference: string) => void = () => undefined;
+  /**
+   * Called with each reference that may resolve differently than before. That of selectors comes
+   * with the labels that the changed namespace had or has, and concerns only selectors of those.
+   */
+  onChange: (reference: string, namespaceLabels?: readonly Labels[]) => void = () => undefined;
   /** The SPIFFE IDs that no policy can allow. */
   blocked: ReadonlySet<string> = new Set();
   /** True if an agent's own identity may call only where an enforcing policy names it. */
@@ -59,10 +67,11 @@ export class CallerIndex {
   setNamespace(name: string, labels: Labels | undefined): boolean {
     // An API server adds this label, and a folder of manifests does not.
     const all = labels && { 'kubernetes.io/metadata.name': name, ...labels };
-    if (isDeepStrictEqual(all, this.#namespaces.get(name))) return false;
+    const before = this.#namespaces.get(name);
+    if (isDeepStrictEqual(all, before)) return false;
     if (all === undefined) this.#namespaces.delete(name);
     else this.#namespaces.set(name, all);
-    this.onChange(selectorReference);
+    this.onChange(selectorReference, [before ?? [], all ?? []].flat());
     return true;
   }
 
@@ -156,8 +165,9 @@ export class CallerIndex {
   #accountChanged(account: string): void {
     // A ClusterMeshPolicy has no namespace, so it names an account of the called namespace as `/NAME`.
     const inAnyNamespace = accountReference(account.slice(account.indexOf('/')));
-    for (const reference of [...referencesTo(account), inAnyNamespace, selectorReference])
-      this.onChange(reference);
+    for (const reference of [...referencesTo(account), inAnyNamespace]) this.onChange(reference);
+    const labels = this.#namespaces.get(account.slice(0, account.indexOf('/')));
+    if (labels !== undefined) this.onChange(selectorReference, [labels]);
   }
 }
 

@@ -1,13 +1,12 @@
 /** Finds the observed calls that a change of policies would break, and those of which it cannot tell. */
 import type { PodAccess } from '../../../mesh/access/pod-access.ts';
-import { selectPolicies } from '../../../mesh/policy/decision.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
 import type { Route } from '../model/routes.ts';
 import type { Gap } from '../observations/coverage.ts';
 import { stableName } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
 import { omittedCallers } from './blocks.ts';
-import type { ObservedWorkload } from './observed-workloads.ts';
+import { distinctMembers, type ObservedWorkload } from './observed-workloads.ts';
 import type { Policy } from './resolve-policy.ts';
 import { findUnreportedRequests } from './unreported-requests.ts';
 import {
@@ -19,6 +18,8 @@ import {
   type JudgedMesh,
   type PolicyVerdict,
 } from './verdict.ts';
+import { mapSteps, type Steps } from '../report/steps.ts';
+import { selecting } from './selecting.ts';
 
 interface Change {
   readonly namespace: string;
@@ -41,15 +42,16 @@ interface Finding {
   readonly message: string;
 }
 
-export function checkCalls(
+export function* checkCalls(
   mesh: JudgedMesh,
   change: Change,
   workloads: readonly ObservedWorkload[],
-): CallCheck {
+): Steps<CallCheck> {
   const { namespace, after, changed, sinceMs } = change;
-  const switched = [...mesh.objects.servicesByNamespace.of(namespace)].flatMap((service) =>
+  const switched = (yield* mapSteps(mesh.objects.servicesByNamespace.of(namespace), (service) =>
     mesh.builder.switchedRoutes(service, after),
-  );
+  )).flat();
+  const before = mesh.policies.of(namespace);
   const cutOff: CallCheck['cutOff'] = [];
   const gaps: CallCheck['gaps'] = [...new Set(switched.map(switchText))].map((message) => ({
     message,
@@ -60,10 +62,11 @@ export function checkCalls(
     workloads.flatMap(({ calls }) => calls),
   );
   for (const { name, members, calls } of workloads) {
-    const concerned = members
-      .filter(({ labels }) => selectPolicies(changed, labels).length > 0)
+    const concerned = (yield* distinctMembers(members, changed, before, after))
+      .filter(({ labels }) => selecting(changed, labels).length > 0)
       .map((pod) => [pod, accessTo(mesh, pod, after)] as const);
     for (const call of calls) {
+      yield;
       const findings = [
         ...concerned.flatMap(([pod, access]) => checkCall(mesh, pod, access, call, sinceMs) ?? []),
         ...switched.flatMap((route) => checkSwitch(mesh, route, call) ?? []),

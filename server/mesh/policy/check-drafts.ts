@@ -3,38 +3,43 @@ import { checkPolicies } from './check-policies.ts';
 import { policyName } from './policy-set.ts';
 import { inNamespace, resolvePolicy } from './resolve-policy.ts';
 import type { JudgedMesh } from './verdict.ts';
+import { mapSteps } from '../report/steps.ts';
 
 /** Checks the policies of a file, of either kind, in each namespace that they concern. */
-export function checkDrafts(mesh: JudgedMesh, given: readonly MeshPolicy[], sinceMs: number) {
+export function* checkDrafts(mesh: JudgedMesh, given: readonly MeshPolicy[], sinceMs: number) {
   const { callers, objects, policies } = mesh;
   // Keep the last of two policies with the same name, as kubectl would.
   const drafts = [...new Map(given.map((one) => [`${one.namespace}/${one.name}`, one])).values()];
-  const repeated = given
-    .filter((one) => !drafts.includes(one))
-    .map((one) => `policy ${nameOf(one)}: it is given more than once, and only the last counts`);
-  const appliesIn = (name: string, { namespace, namespaceSelector: selector }: MeshPolicy) =>
-    selector === undefined ? namespace === name : callers.isSelected(name, selector);
+  const repeated = [...new Set(given).difference(new Set(drafts))].map(
+    (one) => `policy ${nameOf(one)}: it is given more than once, and only the last counts`,
+  );
   const isInMesh = (name: string) =>
     objects.namespaces.get(name)?.mode !== undefined ||
     [...objects.podsByNamespace.of(name)].some(({ sidecar }) => sidecar !== undefined);
-  const namespaces = new Set(
-    drafts.flatMap(({ namespace, name, namespaceSelector: selector }) =>
-      selector === undefined
-        ? [namespace]
-        : [...callers.namespacesMatching(selector), ...policies.selectedBy(name)].filter(isInMesh),
-    ),
+  const concerned = yield* mapSteps(drafts, ({ namespace, name, namespaceSelector: selector }) =>
+    selector === undefined
+      ? [namespace]
+      : [...callers.namespacesMatching(selector), ...policies.selectedBy(name)].filter(isInMesh),
   );
   const clusterWide = drafts.filter(({ namespace }) => namespace === '').map(({ name }) => name);
   const effective = new Set<string>();
-  const shared = drafts.map((draft) => ({ draft, policy: resolvePolicy(draft, callers) }));
-  const checks = [...namespaces].map((namespace) => {
-    const resolved = shared
-      .filter(({ draft }) => appliesIn(namespace, draft))
-      .map(({ draft, policy }) => inNamespace(draft, policy, namespace, callers));
-    const check = checkPolicies(mesh, namespace, resolved, sinceMs, clusterWide);
+  const shared = Map.groupBy(
+    yield* mapSteps(drafts, (draft) => ({ draft, policy: resolvePolicy(draft, callers) })),
+    ({ draft }) => draft.namespace,
+  );
+  const checks = [];
+  for (const namespace of new Set(concerned.flat())) {
+    const ofCluster = (shared.get('') ?? []).filter(({ draft }) =>
+      callers.isSelected(namespace, draft.namespaceSelector ?? []),
+    );
+    const resolved = yield* mapSteps(
+      [...ofCluster, ...(shared.get(namespace) ?? [])],
+      ({ draft, policy }) => inNamespace(draft, policy, namespace, callers),
+    );
+    const check = yield* checkPolicies(mesh, namespace, resolved, sinceMs, clusterWide);
     for (const policy of check.effective) effective.add(policyName(policy, namespace));
-    return { namespace, ...check };
-  });
+    checks.push({ namespace, ...check });
+  }
   const idle = drafts
     .map(nameOf)
     .filter((name) => !effective.has(name))

@@ -1,6 +1,6 @@
 import { anyPort } from '../../../mesh/access/pod-access.ts';
 import { plaintextCaller, type Access } from '../../../mesh/policy/decision.ts';
-import type { MeshView } from '../mesh-view.ts';
+import type { ReportInput } from '../report/report-input.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import { explainCall } from '../report/explain-call.ts';
 import { describePorts } from '../report/pod-mesh-status.ts';
@@ -11,7 +11,7 @@ import { judgeCall, accessTo } from './verdict.ts';
  * `seen` narrows the question on its port to one request.
  */
 export function explainWithPolicies(
-  mesh: MeshView,
+  mesh: ReportInput,
   from: Pod,
   to: Pod | Service,
   seen?: Pick<Access, 'port' | 'request'>,

@@ -1,12 +1,16 @@
 import { PodAccess } from '../../../mesh/access/pod-access.ts';
 import type { ResolvedPolicy } from '../../../mesh/policy/decision.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
-import type { MeshView } from '../mesh-view.ts';
+import type { ReportInput } from '../report/report-input.ts';
 import type { Pod } from '../model/facts.ts';
 import { workloadConnections } from '../observations/connections.ts';
 import { stableName, namespaceOf } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
 import { findStoredPod, type Called } from './verdict.ts';
+import { groupSteps, mapSteps, type Steps } from '../report/steps.ts';
+import { policyName } from './policy-set.ts';
+import type { Policy } from './resolve-policy.ts';
+import { selecting } from './selecting.ts';
 
 /** A workload that has sidecars or was called, and the calls that its sidecars accepted. */
 export interface ObservedWorkload {
@@ -20,33 +24,48 @@ export interface ObservedWorkload {
 }
 
 /** Returns the workloads of a namespace with their calls since `sinceMs`, sorted by name. */
-export function observedWorkloads(
-  mesh: Pick<MeshView, 'objects' | 'observations'>,
+export function* observedWorkloads(
+  mesh: Pick<ReportInput, 'objects' | 'observations'>,
   namespace: string,
   sinceMs: number,
-): ObservedWorkload[] {
-  const accepted = workloadConnections(
+): Steps<ObservedWorkload[]> {
+  const accepted = yield* workloadConnections(
     mesh,
+    namespace,
     ({ to, outcome, last_seen_ms: lastMs }) =>
       ['mtls', 'plain', 'would_deny'].includes(outcome) &&
       namespaceOf(to.name) === namespace &&
       lastMs >= sinceMs,
   );
-  const calls = Map.groupBy(accepted, ({ to }) => stableName(to.workload));
+  const calls = yield* groupSteps(accepted, ({ to }) => stableName(to.workload));
   const meshed = [...mesh.objects.podsByNamespace.of(namespace)].filter(
     ({ sidecar }) => sidecar !== undefined,
   );
-  const pods = Map.groupBy(meshed, ({ workload }) => stableName(workload));
-  return [...new Set([...pods.keys(), ...calls.keys()])].sort().map((name) => {
+  const pods = yield* groupSteps(meshed, ({ workload }) => stableName(workload));
+  return yield* mapSteps([...new Set([...pods.keys(), ...calls.keys()])].sort(), (name) => {
     const last = findStoredPod(mesh, name) ?? { key: name, namespace, labels: {}, sidecar: {} };
     const running = pods.get(name);
     return { name, pods: running ?? [], members: running ?? [last], calls: calls.get(name) ?? [] };
   });
 }
 
+/** Returns the first of each set of members that these lists of policies cannot tell apart. */
+export function* distinctMembers(
+  members: readonly Called[],
+  ...lists: readonly (readonly Policy[])[]
+): Steps<Called[]> {
+  const groups = yield* groupSteps(members, ({ labels, sidecar }) => {
+    const names = lists.map((policies) =>
+      selecting(policies, labels).map((policy) => policyName(policy, '')),
+    );
+    return JSON.stringify([names, sidecar]);
+  });
+  return [...groups.values()].flatMap((group) => group.slice(0, 1));
+}
+
 /** Returns a warning if the workload declares ports that these policies open to no caller but itself, and that it never called. */
 export function findClosedPorts(
-  { objects }: Pick<MeshView, 'objects'>,
+  { objects }: Pick<ReportInput, 'objects'>,
   { pods, calls }: ObservedWorkload,
   policies: readonly ResolvedPolicy[],
 ): string | undefined {
@@ -57,9 +76,10 @@ export function findClosedPorts(
   const forOthers = access.portsOf(({ callers, ports }) =>
     callers.some((one) => ports.length > 0 || !ownIds.has(one)),
   );
-  const ownCalls = calls.filter(({ from }) => ownIds.has(from.spiffe_id));
-  const isOpen = (port: number) =>
-    hasPort(ownCalls.some((one) => one.port === port) ? forAny : forOthers, port);
+  const ownPorts = new Set(
+    calls.flatMap(({ from, port }) => (ownIds.has(from.spiffe_id) ? port : [])),
+  );
+  const isOpen = (port: number) => hasPort(ownPorts.has(port) ? forAny : forOthers, port);
   const declared = pods.flatMap(({ ports, sidecar }) =>
     ports.map(({ port }) => port).filter((port) => !hasPort(sidecar?.excludedPorts ?? [], port)),
   );

@@ -1,13 +1,14 @@
-import { selectPolicies, isInAny, spansOf } from '../../../mesh/policy/decision.ts';
+import { isInAny, spansOf } from '../../../mesh/policy/decision.ts';
 import { meshLabel } from '../../../mesh/webhook/pod-spec.ts';
 import type { Pod, Service } from '../model/facts.ts';
-import type { ObjectsView } from '../model/mesh-objects.ts';
+import type { ReportObjects } from '../report/report-input.ts';
 import { policyName } from './policy-set.ts';
 import type { Policy } from './resolve-policy.ts';
+import { selecting } from './selecting.ts';
 
 /** Returns a warning for each part of a valid policy that does not do what it seems to. `pods` are those that it selects. */
 export function findMistakes(
-  objects: ObjectsView,
+  objects: ReportObjects,
   policy: Policy,
   pods: readonly Pod[],
   policiesOf: (namespace: string) => readonly Policy[],
@@ -27,7 +28,11 @@ function findStars({ rules }: Policy): string[] {
   );
 }
 
-function findServicePorts(objects: ObjectsView, { rules }: Policy, pods: readonly Pod[]): string[] {
+function findServicePorts(
+  objects: ReportObjects,
+  { rules }: Policy,
+  pods: readonly Pod[],
+): string[] {
   const declared = pods.flatMap(({ ports }) => ports);
   const named = rules.flatMap(spansOf);
   const ofPods = new Set(declared.map(({ port }) => port));
@@ -57,7 +62,7 @@ function findSilentAudit(
 ): string[] {
   if (policy.isEnforcing || isDefaultDeny(policy)) return [];
   for (const { key, namespace, labels } of pods.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {
-    const other = selectPolicies(policiesOf(namespace), labels).find((one) => one.isEnforcing);
+    const other = selecting(policiesOf(namespace), labels).find((one) => one.isEnforcing);
     if (other !== undefined)
       return [
         `in mode Audit it neither allows nor reports calls to pod ${key}, which the enforcing policy ${policyName(other, namespace)} selects`,

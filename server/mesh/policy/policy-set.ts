@@ -1,7 +1,8 @@
 // This folder resolves MeshPolicies and ClusterMeshPolicies for the mesh destination table, writes their status, and evaluates calls against them for
 // reports. A policy that is invalid or too large allows nobody.
 import { isDeepStrictEqual } from 'node:util';
-import type { KubeObject } from '../../../common/kube/kube-object.ts';
+import type { KubeObject, Labels } from '../../../common/kube/kube-object.ts';
+import { matchesLabels } from '../../../common/kube/label-selector.ts';
 import type { Row } from '../../../mesh/destinations/table.ts';
 import { readPolicy, type MeshPolicy } from '../../../mesh/policy/resource.ts';
 import { Groups } from '../../cluster/groups.ts';
@@ -38,14 +39,19 @@ export class PolicySet {
   readonly #byReference = new Groups<StoredPolicy>();
   /** Caches the result of `of`, by namespace. */
   readonly #lists = new Map<string, readonly Policy[]>();
+  readonly #byName = new WeakMap<readonly Policy[], ReadonlyMap<string, Policy>>();
   readonly #staleRows = new Set<string>();
   readonly #rows = new PolicyRows();
 
   constructor(callers: CallerIndex) {
     this.#callers = callers;
-    callers.onChange = (reference) => {
+    callers.onChange = (reference, namespaceLabels) => {
       for (const stored of this.#byReference.of(reference))
-        if (stored.resolved !== undefined) this.#invalidate(stored);
+        if (
+          stored.resolved !== undefined &&
+          (!namespaceLabels || selectsAny(stored, namespaceLabels))
+        )
+          this.#invalidate(stored);
     };
   }
 
@@ -97,6 +103,16 @@ export class PolicySet {
   /** Like `of`, but leaves the ClusterMeshPolicies to the empty namespace. */
   definedIn(namespace: string): Policy[] {
     return this.of(namespace).filter(({ isClusterWide }) => isClusterWide === (namespace === ''));
+  }
+
+  /** Returns the policy of `definedIn` that has this name. */
+  findDefined(namespace: string, name: string): Policy | undefined {
+    const list = this.of(namespace);
+    const byName =
+      this.#byName.get(list) ??
+      new Map(this.definedIn(namespace).map((policy) => [policy.name, policy]));
+    this.#byName.set(list, byName);
+    return byName.get(name);
   }
 
   /** Returns the namespaces that a ClusterMeshPolicy selects. */
@@ -154,4 +170,14 @@ export class PolicySet {
     this.staleStatuses.add(namespace);
     if (namespace !== '') this.#staleRows.add(namespace);
   }
+}
+
+/** Returns true if a policy has a caller whose `namespaceSelector` matches one of these namespaces. */
+function selectsAny({ parsed }: StoredPolicy, namespaceLabels: readonly Labels[]): boolean {
+  return parsed.rules.some(({ from }) =>
+    from.some(
+      ({ namespaceSelector: selector }) =>
+        selector !== undefined && namespaceLabels.some((labels) => matchesLabels(selector, labels)),
+    ),
+  );
 }

@@ -8,6 +8,7 @@ import { meshPod, meshPolicy, meshWorld } from '../../../testkit/mesh/mesh-world
 import { objectOf } from '../../../testkit/server/registrar.ts';
 import { podMessages } from '../report/pod-messages.ts';
 import { statusIn, type PolicyStatus } from './policy-status.ts';
+import { inTurns } from '../report/steps.ts';
 
 const policyOf = (generation: number, ...ports: number[]) => {
   const policy = meshPolicy('shop/orders', [{ from: [{ serviceAccount: 'web' }], ports }]);
@@ -64,13 +65,16 @@ test('a policy is enforced when the sidecar has accepted its present generation,
   const { report, status, apply, mesh } = await shop(t);
   report();
   assert.partialDeepStrictEqual(await status(), { status: 'True', enforcedPods: 1 });
-  assert.equal((await podMessages(mesh, 'shop'))[0]?.envoy_version, '1.40.2');
+  assert.equal((await inTurns(podMessages(mesh, 'shop')))[0]?.envoy_version, '1.40.2');
   // The third generation equals the first.
   for (const policy of [policyOf(2, 81), policyOf(3, 80)]) {
     await apply(policy);
     assert.partialDeepStrictEqual(await status(), { reason: 'Pending', enforcedPods: 0 });
   }
-  assert.match((await podMessages(mesh, 'shop'))[0]?.policy_warning ?? '', /has not accepted/);
+  assert.match(
+    (await inTurns(podMessages(mesh, 'shop')))[0]?.policy_warning ?? '',
+    /has not accepted/,
+  );
   report();
   assert.partialDeepStrictEqual(await status(), { status: 'True', observedGeneration: 3 });
 });

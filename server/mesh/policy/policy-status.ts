@@ -1,8 +1,7 @@
-import { matchesRequirements } from '../../../common/kube/label-selector.ts';
 import { findEnforcementGap, PodAccess } from '../../../mesh/access/pod-access.ts';
 import { plaintextCaller, spansOf, isInAny, type PortSpan } from '../../../mesh/policy/decision.ts';
 import { portsText, hasPort } from '../../../mesh/sidecar/sidecar.ts';
-import type { MeshView } from '../mesh-view.ts';
+import type { ReportInput } from '../report/report-input.ts';
 import type { Pod } from '../model/facts.ts';
 import { findMissingBundle, foreignDomainsOf, type Federation } from '../model/federation.ts';
 import { findDependencyPods, type ServerDependency } from '../model/server-dependencies.ts';
@@ -13,7 +12,7 @@ import { staleTableMessage } from './sidecar-states.ts';
 import { findClusterLimitWarning } from './size-limit.ts';
 
 export interface StatusMesh
-  extends Federation, Pick<MeshView, 'sidecars' | 'objects' | 'policies'> {
+  extends Federation, Pick<ReportInput, 'sidecars' | 'objects' | 'policies'> {
   readonly dependencies?: readonly ServerDependency[] | undefined;
 }
 
@@ -62,7 +61,9 @@ export function statusIn(
 ): PolicyStatus {
   const { objects, policies } = mesh;
   if (namespace !== '')
-    return statusOf(policy, [tallyOf(mesh, policy, objects.podsByNamespace.of(namespace))]);
+    return statusOf(policy, [
+      tallyOf(mesh, policy, objects.podsMatching(namespace, policy.selector)),
+    ]);
   const selected = policies.selectedBy(policy.name);
   // A copy has an error of its own if it does not fit into its namespace.
   const copies = selected.flatMap((name) =>
@@ -80,14 +81,16 @@ export function statusIn(
 export function clusterTally(mesh: StatusMesh, namespace: string, policy: Policy): Tally {
   // A policy for all namespaces would never count as enforced if the pods that are not meant to be in the mesh counted.
   const isMeshed = mesh.objects.namespaces.get(namespace)?.mode !== undefined;
-  const pods = [...mesh.objects.podsByNamespace.of(namespace)].filter(
-    ({ sidecar, exemption }) => sidecar !== undefined || (isMeshed && exemption === undefined),
-  );
+  const pods = mesh.objects
+    .podsMatching(namespace, policy.selector)
+    .filter(
+      ({ sidecar, exemption }) => sidecar !== undefined || (isMeshed && exemption === undefined),
+    );
   return tallyOf(mesh, policy, pods);
 }
 
-function tallyOf(mesh: StatusMesh, policy: Policy, all: Iterable<Pod>): Tally {
-  const pods = [...all].filter(({ labels }) => matchesRequirements(policy.selector, labels));
+/** `pods` are those that the policy selects. */
+function tallyOf(mesh: StatusMesh, policy: Policy, pods: readonly Pod[]): Tally {
   const enforceable = pods.filter((pod) => findEnforcementGap(pod) === undefined);
   const running = enforceable.filter((pod) => mesh.sidecars.needsProof(pod));
   const proofs = new Map(running.map((pod) => [pod, mesh.sidecars.findMissingProof(pod)]));

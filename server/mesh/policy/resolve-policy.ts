@@ -13,6 +13,8 @@ export interface Policy extends ResolvedPolicy, Pick<MeshPolicy, 'isEnforcing' |
   readonly bytes: number;
   /** True for a ClusterMeshPolicy. */
   readonly isClusterWide: boolean;
+  /** True for what a team may know of another namespace's policy: neither its name nor its rules. */
+  readonly isPrivate?: boolean;
   /** Has the rules that allow whole namespaces, except those that a size limit has replaced. */
   readonly splitRules: ReadonlyMap<ResolvedRule, SplitCallers>;
   /** For a ClusterMeshPolicy in one namespace: what all namespaces share, and what this one adds. A size limit removes it. */

@@ -4,7 +4,6 @@
  */
 import type { Clock } from '../../../common/clock/clock.ts';
 import { blockedKey, staleKey, type Table } from '../../../mesh/destinations/table.ts';
-import { selectPolicies } from '../../../mesh/policy/decision.ts';
 import { digestOfBlocks, digestOfPolicies } from '../../../mesh/policy/digest.ts';
 import { printableRejection } from '../../../mesh/xds/delivery.ts';
 import {
@@ -19,6 +18,7 @@ import { namespaceOf } from '../observations/fact.ts';
 import type { ObservationMirror } from '../observations/observation-mirror.ts';
 import type { PolicySet } from './policy-set.ts';
 import type { Policy } from './resolve-policy.ts';
+import { selecting } from './selecting.ts';
 
 interface Mesh {
   readonly objects: ObjectsView;
@@ -173,7 +173,7 @@ export class SidecarStates {
     this.#wanted.set(policies, digests);
     const digest =
       digests.get(pod) ??
-      digestOfPolicies(selectPolicies(policies, pod.labels).filter((one) => one.isEnforcing));
+      digestOfPolicies(selecting(policies, pod.labels).filter((one) => one.isEnforcing));
     digests.set(pod, digest);
     return digest;
   }

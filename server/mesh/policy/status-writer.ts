@@ -75,8 +75,8 @@ export class StatusWriter {
   /** Returns false if it wrote nothing. */
   async #writeOne(namespace: string, name: string, signal: AbortSignal): Promise<boolean> {
     const { policies, updater } = this.#mesh;
-    const findPolicy = () => policies.definedIn(namespace).find((one) => one.name === name);
-    await this.#yieldBefore(namespace);
+    const findPolicy = () => policies.findDefined(namespace, name);
+    await this.#yieldBefore(namespace, findPolicy());
     if (namespace === '') await this.#countAhead(findPolicy());
     // Some pods may be unknown during a list, and what it does to a status would be undone within seconds.
     if (updater.isRelisting) return this.#postpone(namespace);
@@ -130,7 +130,7 @@ export class StatusWriter {
     if (policy === undefined) return;
     for (const namespace of this.#mesh.policies.selectedBy(policy.name)) {
       if (this.#tallies.get(namespace)?.has(policy)) continue;
-      await this.#yieldBefore(namespace);
+      await this.#yieldBefore(namespace, policy);
       this.#tallyIn(namespace, policy);
     }
     this.#queueChanges();
@@ -143,9 +143,10 @@ export class StatusWriter {
     return tally;
   }
 
-  /** Lets changes of the table go first, if the pods of this namespace would make the turn too long. */
-  async #yieldBefore(namespace: string): Promise<void> {
-    this.#podsInTurn += this.#mesh.objects.podsByNamespace.of(namespace).size;
+  /** Lets changes of the table go first, if the policy's pods would make the turn too long. */
+  async #yieldBefore(namespace: string, policy: Policy | undefined): Promise<void> {
+    this.#podsInTurn +=
+      1 + this.#mesh.objects.podsMatching(namespace, policy?.selector ?? []).length;
     if (this.#podsInTurn <= maxPodsPerTurn) return;
     this.#podsInTurn = 0;
     await nextTurn();

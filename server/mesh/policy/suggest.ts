@@ -2,12 +2,10 @@
  * Writes the policies of a namespace from its observed calls. The result can be applied at any time: it repeats each
  * existing policy with its mode and rules, and only adds.
  */
-import { isDeepStrictEqual } from 'node:util';
 import { asEnforcing } from '../../../mesh/access/pod-access.ts';
-import { selectPolicies } from '../../../mesh/policy/decision.ts';
 import { readPolicy } from '../../../mesh/policy/resource.ts';
 import { meshLabel } from '../../../mesh/webhook/pod-spec.ts';
-import type { MeshView } from '../mesh-view.ts';
+import type { ReportInput } from '../report/report-input.ts';
 import { foreignDomainsOf } from '../model/federation.ts';
 import { omittedCallers } from './blocks.ts';
 import { findClosedPorts, observedWorkloads, type ObservedWorkload } from './observed-workloads.ts';
@@ -16,7 +14,17 @@ import { resolvePolicy, type Policy } from './resolve-policy.ts';
 import { commentOf, policyText, type PolicyDraft, type RuleDraft } from './policy-text.ts';
 import { suggestRules } from './suggested-rules.ts';
 import { callerOf, accessTo } from './verdict.ts';
-import { readOwnerSelectors, selectorFor } from './workload-selector.ts';
+import {
+  joinRuns,
+  readOwnerSelectors,
+  selectorFor,
+  WorkloadIndex,
+  type Selection,
+} from './workload-selector.ts';
+import { isJsonObject } from '../../../common/text/json-object.ts';
+import { mapSteps, waitFor, type Steps } from '../report/steps.ts';
+import { findOwnAccounts } from './own-accounts.ts';
+import { selecting } from './selecting.ts';
 
 export interface SuggestOptions {
   readonly namespace: string;
@@ -27,19 +35,35 @@ export interface SuggestOptions {
 }
 
 /** Returns YAML documents. Those that select every pod come last, so that kubectl enforces them after the others. */
-export async function suggestPolicies(mesh: MeshView, options: SuggestOptions): Promise<string[]> {
+export function* suggestPolicies(mesh: ReportInput, options: SuggestOptions): Steps<string[]> {
   const { namespace, sinceMs, signal } = options;
-  const workloads = observedWorkloads(mesh, namespace, sinceMs);
-  const ownerSelectors = await readOwnerSelectors(mesh.client, namespace, workloads, signal);
+  const workloads = yield* joinRuns(yield* observedWorkloads(mesh, namespace, sinceMs));
+  const ownerSelectors = yield* waitFor(
+    readOwnerSelectors(mesh.client, namespace, workloads, signal),
+  );
+  const index = new WorkloadIndex(workloads);
+  const ownAccounts = yield* findOwnAccounts(mesh.objects, namespace, workloads);
+  const namesakes = Map.groupBy(workloads, ({ name }) => name.slice(name.lastIndexOf('/') + 1));
   // A ClusterMeshPolicy in mode Audit may never be enforced, so the file must not depend on it.
   const policies = mesh.policies
     .of(namespace)
     .filter((one) => one.isEnforcing || !one.isClusterWide);
   const own = policies.filter(({ isClusterWide }) => !isClusterWide);
-  const { valid = [], invalid = [] } = Object.groupBy(own, ({ name }) =>
-    hasValidSpec(mesh, namespace, name) ? 'valid' : 'invalid',
+  const existing = new Map<Policy, PolicyDraft>();
+  const invalid: Policy[] = [];
+  yield* mapSteps(own, (policy) => {
+    if (hasValidSpec(mesh, namespace, policy.name))
+      existing.set(policy, draftOf(mesh, namespace, policy));
+    else invalid.push(policy);
+  });
+  const onlyFor = new Map(
+    yield* mapSteps(
+      existing.keys(),
+      (policy) => [policy, findOnlyWorkload(policy, index)] as const,
+    ),
   );
-  const existing = new Map(valid.map((policy) => [policy, draftOf(mesh, namespace, policy)]));
+  const byWorkload = Map.groupBy(existing, ([policy]) => onlyFor.get(policy));
+  const bySelector = Map.groupBy(existing, ([, { podSelector }]) => canonicalText(podSelector));
   const warnings = invalid.map(
     ({ name }) => `policy ${name} is invalid, and is left out; see its status`,
   );
@@ -54,33 +78,38 @@ export async function suggestPolicies(mesh: MeshView, options: SuggestOptions): 
 
   for (const workload of workloads) {
     const [, kind = '', name = ''] = workload.name.split('/');
-    const selection = selectorFor(workload, workloads, ownerSelectors.get(workload.name));
-    const found = suggestRules(mesh, workload, { ...options, workloads, policies });
-    const isEnforced = workload.members.every((pod) => accessTo(mesh, pod).isEnforced);
+    const selection = selectorFor(workload, index, ownerSelectors.get(workload.name));
+    const ownAccount = ownAccounts.get(workload);
+    const found = yield* suggestRules(mesh, workload, { ...options, ownAccount, policies });
+    const isEnforced = (yield* mapSteps(
+      workload.members,
+      (pod) => accessTo(mesh, pod).isEnforced,
+    )).every(Boolean);
     // Rules in mode Audit have no effect beside an enforcing policy, so they go into one that enforces.
     const [target, repeated] =
-      [...existing].find(
-        ([policy, { podSelector }]) =>
-          policy.isEnforcing === isEnforced &&
-          (isOnlyFor(policy, workload, workloads) ||
-            isDeepStrictEqual(podSelector, selection?.podSelector)),
-      ) ?? [];
+      [
+        ...(byWorkload.get(workload) ?? []),
+        ...(bySelector.get(canonicalText(selection?.podSelector)) ?? []),
+      ]
+        .sort(([a], [b]) => (a.name < b.name ? -1 : 1))
+        .find(([policy]) => policy.isEnforcing === isEnforced) ?? [];
     let draft = repeated;
     if (target !== undefined && draft !== undefined) {
-      const others = isOnlyFor(target, workload, workloads) ? [] : (selection?.alsoSelected ?? []);
+      const others =
+        onlyFor.get(target) === workload || !selection ? [] : overlapWarnings(selection);
       const added = others.length > 0 && isEnforced ? found.rules.map(withhold) : found.rules;
       draft.rules.push(...added.map(markAsAdded));
-      draft.notes.push(...others.map(overlapWarning));
+      draft.notes.push(...others);
     } else if (selection === undefined) {
       warnings.push(
         `no policy for ${kind} ${name}: its pods share no label to select them by, so the last policy denies their callers`,
       );
       continue;
     } else {
-      const { podSelector, alsoSelected, isGuess } = selection;
-      const isUnique = workloads.filter((one) => one.name.endsWith(`/${name}`)).length === 1;
+      const { podSelector, overlaps, isGuess } = selection;
+      const isUnique = namesakes.get(name)?.length === 1;
       // Beside an enforcing policy, another one only allows more.
-      const mode = isEnforced && alsoSelected.length === 0 ? 'Enforce' : 'Audit';
+      const mode = isEnforced && overlaps === 0 ? 'Enforce' : 'Audit';
       draft = {
         metadata: {
           name: claim(names, isUnique ? name : `${name}-${kind.toLowerCase()}`),
@@ -90,11 +119,13 @@ export async function suggestPolicies(mesh: MeshView, options: SuggestOptions): 
         mode,
         rules: found.rules,
         notes: [
-          `${kind} ${name}`,
+          workload.runs.length > 1
+            ? `${kind} ${name}, and ${workload.runs.length - 1} more with the same labels`
+            : `${kind} ${name}`,
           ...(workload.calls.length === 0
             ? ['No call was seen, so this policy allows no other workload.']
             : []),
-          ...alsoSelected.map(overlapWarning),
+          ...overlapWarnings(selection),
           ...(isGuess
             ? [
                 `WARNING: the ${kind} could not be read; check that the selector also matches its next release.`,
@@ -126,22 +157,25 @@ export async function suggestPolicies(mesh: MeshView, options: SuggestOptions): 
   return [
     ...notes.map((note) => `${commentOf(note)}\n`),
     ...warnings.map((warning) => `${commentOf(`WARNING: ${warning}.`)}\n`),
-    ...[
-      ...created,
-      ...[...some, ...all].map(([, draft]) => draft),
-      ...(needsDefault ? [defaultDeny(mesh, namespace, claim(names, 'default-deny'))] : []),
-    ].map(policyText),
+    ...(yield* mapSteps(
+      [
+        ...created,
+        ...[...some, ...all].map(([, draft]) => draft),
+        ...(needsDefault ? [defaultDeny(mesh, namespace, claim(names, 'default-deny'))] : []),
+      ],
+      policyText,
+    )),
   ];
 }
 
-function hasValidSpec({ policies }: MeshView, namespace: string, name: string): boolean {
+function hasValidSpec({ policies }: ReportInput, namespace: string, name: string): boolean {
   const object = policies.findObject(namespace, name);
   return object !== undefined && readPolicy(object).errors.length === 0;
 }
 
 /** Labels and annotations are repeated, because `kubectl apply` would remove them. */
 function draftOf(
-  { policies }: MeshView,
+  { policies }: ReportInput,
   namespace: string,
   { name, isEnforcing }: Policy,
 ): PolicyDraft {
@@ -162,8 +196,11 @@ function draftOf(
   };
 }
 
-function overlapWarning(other: string): string {
-  return `WARNING: the selector also matches ${other}; give their pods distinct labels.`;
+function overlapWarnings({ alsoSelected, overlaps }: Selection): string[] {
+  const unnamed = overlaps - alsoSelected.length;
+  return [...alsoSelected, ...(unnamed > 0 ? [`${unnamed} more`] : [])].map(
+    (other) => `WARNING: the selector also matches ${other}; give their pods distinct labels.`,
+  );
 }
 
 function withhold(draft: RuleDraft): RuleDraft {
@@ -175,24 +212,26 @@ function markAsAdded(draft: RuleDraft): RuleDraft {
   return draft.isWithheld ? draft : { ...draft, note: `ADDED: ${draft.note ?? 'Observed calls.'}` };
 }
 
-/** Returns true if a rule that is added to the policy concerns all pods of this workload, and no others. */
-function isOnlyFor(
-  policy: Policy,
-  workload: ObservedWorkload,
-  all: readonly ObservedWorkload[],
-): boolean {
-  return (
-    !selectsAll(policy) &&
-    all.every((one) =>
-      one.members.every(
-        ({ labels }) => selectPolicies([policy], labels).length > 0 === (one === workload),
-      ),
-    )
+/** Returns the workload whose pods a policy selects, if it selects all of them and no others. */
+function findOnlyWorkload(policy: Policy, index: WorkloadIndex): ObservedWorkload | undefined {
+  if (selectsAll(policy)) return undefined;
+  const [first, second] = index.selectedBy(policy.selector);
+  if (first === undefined || second !== undefined) return undefined;
+  const [workload, members] = first;
+  return members.length === workload.members.length ? workload : undefined;
+}
+
+/** Returns JSON that does not depend on the order of keys. */
+function canonicalText(selector: unknown = null): string {
+  return JSON.stringify(selector, (_, value: unknown) =>
+    isJsonObject(value)
+      ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+      : value,
   );
 }
 
 function warningsFor(
-  mesh: MeshView,
+  mesh: ReportInput,
   workload: ObservedWorkload,
   { metadata, podSelector, mode, rules }: PolicyDraft,
   policies: readonly Policy[],
@@ -212,12 +251,16 @@ function warningsFor(
     ...resolved.unresolved.map(
       (caller) => `${caller} is not registered now, and is denied until it is`,
     ),
-    findClosedPorts(mesh, workload, asEnforcing([resolved, ...policies])) ?? [],
+    findClosedPorts(
+      mesh,
+      workload,
+      asEnforcing([resolved, ...selecting(policies, workload.pods[0]?.labels ?? {})]),
+    ) ?? [],
   ].flat();
 }
 
 /** A pod that has opted out of the mesh cannot enforce the policy, and would keep its status from ever saying so. */
-function defaultDeny({ objects }: MeshView, namespace: string, name: string): PolicyDraft {
+function defaultDeny({ objects }: ReportInput, namespace: string, name: string): PolicyDraft {
   const hasOptedOut = [...objects.podsByNamespace.of(namespace)].some(
     ({ labels }) => labels[meshLabel] === 'disabled',
   );

@@ -4,32 +4,35 @@ import { anySegment, plaintextCaller, type Access } from '../../../mesh/policy/d
 import { networkContains } from '../../../mesh/policy/networks.ts';
 import type { PolicyCaller } from '../../../mesh/policy/resource.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
-import type { MeshView } from '../mesh-view.ts';
+import type { ReportInput } from '../report/report-input.ts';
 import { stableName } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
-import type { ObservedWorkload } from './observed-workloads.ts';
+import { distinctMembers, type ObservedWorkload } from './observed-workloads.ts';
 import type { Policy } from './resolve-policy.ts';
 import { flowText, requestRuleOf, type RuleDraft } from './policy-text.ts';
 import { accessOf, callerOf, accessTo } from './verdict.ts';
 import { kindOf } from './workload-selector.ts';
+import { groupSteps, mapSteps, type Steps } from '../report/steps.ts';
 
 interface RuleContext {
   readonly namespace: string;
-  readonly workloads: readonly ObservedWorkload[];
+  /** The service account that only this workload uses. */
+  readonly ownAccount: string | undefined;
   /** The policies whose rules need no repetition. */
   readonly policies: readonly Policy[];
   readonly keepsPublishedPorts: boolean;
 }
 
-export function suggestRules(
-  mesh: MeshView,
+export function* suggestRules(
+  mesh: ReportInput,
   workload: ObservedWorkload,
   context: RuleContext,
-): { rules: RuleDraft[]; warnings: string[] } {
+): Steps<{ rules: RuleDraft[]; warnings: string[] }> {
   const { namespace, policies } = context;
   const { pods } = workload;
-  const now = workload.members.map((pod) => accessTo(mesh, pod, policies));
-  const enforced = workload.members.map((pod, at) =>
+  const distinct = yield* distinctMembers(workload.members, policies);
+  const now = distinct.map((pod) => accessTo(mesh, pod, policies));
+  const enforced = distinct.map((pod, at) =>
     accessTo(mesh, pod, asEnforcing(now[at]?.policies ?? [])),
   );
   // Another rule would not settle an unknown call, so that gets a warning.
@@ -39,12 +42,12 @@ export function suggestRules(
     );
 
   const isGroup =
-    pods.length > 1 ||
+    new Set(pods.map((pod) => stableName(pod.workload))).size < pods.length ||
     kindOf(workload) === 'StatefulSet' ||
     workload.calls.some(({ from }) => stableName(from.workload) === workload.name);
   // A Deployment can be scaled at any time, whereas each further MeshWorkload has to be written.
   const isSingle = !isGroup && pods.every(({ isExternal }) => isExternal);
-  const account = isSingle ? undefined : findOwnAccount(mesh, workload, context.workloads);
+  const account = isSingle ? undefined : context.ownAccount;
   const members =
     account === undefined ? [] : mesh.callers.callersOf({ serviceAccount: account }, namespace);
   const lacksMembers = members.some((caller) => needsRule({ caller, port: anyPort }));
@@ -57,27 +60,27 @@ export function suggestRules(
     }),
   );
 
-  const missing = workload.calls.filter(
-    (call) =>
-      !members.includes(callerOf(call)) &&
-      needsRule(accessOf(call)) &&
-      !(host && isFromHost(workload, call)),
-  );
-  const { plaintext = [], mtls = [] } = Object.groupBy(missing, (call) =>
-    callerOf(call) === plaintextCaller ? 'plaintext' : 'mtls',
-  );
-  // A caller that a rule lets connect lacks only some requests.
-  const { requests = [], connections = [] } = Object.groupBy(mtls, (call) =>
-    needsRule({ ...accessOf(call), request: undefined }) ? 'connections' : 'requests',
-  );
+  const lacking = yield* groupSteps(workload.calls, (call) => {
+    const access = accessOf(call);
+    if (
+      members.includes(access.caller) ||
+      !needsRule(access) ||
+      (host && isFromHost(workload, call))
+    )
+      return 'nothing';
+    if (access.caller === plaintextCaller) return 'plaintext';
+    // A caller that a rule lets connect lacks only some requests.
+    return needsRule({ ...access, request: undefined }) ? 'connections' : 'requests';
+  });
+  const { plaintext = [], connections = [], requests = [] } = Object.fromEntries(lacking);
   const callerFor = (call: Connection) => mesh.callers.callerFor(callerOf(call), namespace);
   const observed = [
-    ...connectionRules(connections, callerFor),
-    ...requestRules(requests, callerFor),
+    ...(yield* connectionRules(connections, callerFor)),
+    ...(yield* requestRules(requests, callerFor)),
   ];
-  const undecided = workload.calls.filter((call) =>
-    enforced.some((one) => one.decide(accessOf(call)).outcome === 'unknown'),
-  );
+  const undecided = (yield* mapSteps(workload.calls, (call) =>
+    enforced.some((one) => one.decide(accessOf(call)).outcome === 'unknown') ? call : [],
+  )).flat();
   // Somebody may have removed such a caller on purpose.
   const isEnforced = now.some((one) => one.isEnforced);
   const note =
@@ -110,34 +113,12 @@ export function suggestRules(
   };
 }
 
-/** Returns the service account of a workload, if no other uses it. Any new pod may get `default`, and a bare pod has no members. */
-function findOwnAccount(
-  { objects }: MeshView,
-  workload: ObservedWorkload,
-  all: readonly ObservedWorkload[],
-): string | undefined {
-  const [first] = workload.pods;
-  if (first === undefined || kindOf(workload) === 'Pod') return undefined;
-  const name = first.account.slice(first.namespace.length + 1);
-  const isOther = (other: string) => other !== '' && stableName(other) !== workload.name;
-  const ids = objects.idsOf(first);
-  const isShared =
-    [...objects.podsByNamespace.of(first.namespace)].some(
-      (pod) => (pod.account === first.account) === isOther(pod.workload),
-    ) ||
-    // A job that uses the account may not run now.
-    all.some(({ calls }) =>
-      calls.some(({ from }) => ids.includes(from.spiffe_id) && isOther(from.workload)),
-    );
-  return name === 'default' || isShared ? undefined : name;
-}
-
 /** Callers that used the same ports share a rule. */
-function connectionRules(
+function* connectionRules(
   calls: readonly Connection[],
   callerFor: (call: Connection) => PolicyCaller,
-): RuleDraft[] {
-  const grants = [...Map.groupBy(calls, (call) => flowText(callerFor(call)))]
+): Steps<RuleDraft[]> {
+  const grants = [...(yield* groupSteps(calls, (call) => flowText(callerFor(call))))]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([, group]) => ({ from: group.slice(0, 1).map(callerFor), ports: portsOf(group) }));
   return [...Map.groupBy(grants, ({ ports }) => ports.join()).values()].flatMap((group) =>
@@ -150,11 +131,11 @@ function connectionRules(
   );
 }
 
-function requestRules(
+function* requestRules(
   calls: readonly Connection[],
   callerFor: (call: Connection) => PolicyCaller,
-): RuleDraft[] {
-  const groups = Map.groupBy(calls, (call) => `${flowText(callerFor(call))} ${call.port}`);
+): Steps<RuleDraft[]> {
+  const groups = yield* groupSteps(calls, (call) => `${flowText(callerFor(call))} ${call.port}`);
   return [...groups]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([, group]) => {

@@ -6,7 +6,7 @@ import {
 } from '../../../mesh/access/pod-access.ts';
 import { plaintextCaller, type Access } from '../../../mesh/policy/decision.ts';
 import { requestOf, cutMark } from '../../../mesh/connections/requests.ts';
-import type { MeshView } from '../mesh-view.ts';
+import type { ReportInput } from '../report/report-input.ts';
 import type { Pod } from '../model/facts.ts';
 import { stableName, namespaceOf } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
@@ -15,10 +15,11 @@ import { isDefaultDeny } from './policy-mistakes.ts';
 import { flowText, requestRuleOf } from './policy-text.ts';
 import { policyName } from './policy-set.ts';
 import type { Policy } from './resolve-policy.ts';
+import { selecting } from './selecting.ts';
 
 /** The parts of a cluster's mesh that verdicts depend on. */
 export type JudgedMesh = Pick<
-  MeshView,
+  ReportInput,
   | 'trustDomain'
   | 'policies'
   | 'callers'
@@ -44,7 +45,7 @@ export function accessTo(
   pod: Called,
   policies = mesh.policies.of(pod.namespace),
 ): PodAccess<Policy> {
-  return new PodAccess(pod, policies, {
+  return new PodAccess(pod, selecting(policies, pod.labels), {
     trustDomain: mesh.trustDomain,
     blocked: mesh.callers.blocked,
     refusesAgents: mesh.callers.refusesAgents,
@@ -100,7 +101,9 @@ export function judgeCall(
     case 'allowed':
     case 'unknown': {
       const { outcome, policy, ruleIndex } = decision;
-      const rule = `rules[${ruleIndex}] of policy ${policyName(policy, pod.namespace)}`;
+      const rule = policy.isPrivate
+        ? `a policy of namespace ${pod.namespace}`
+        : `rules[${ruleIndex}] of policy ${policyName(policy, pod.namespace)}`;
       const lacking = call.request?.endsWith(cutMark) ? 'whole path' : "client's address";
       if (outcome === 'unknown')
         return { outcome, message: `${rule} may allow it, but the ${lacking} is not known` };
@@ -129,11 +132,14 @@ function adviceFor(
     ports: port === anyPort ? undefined : [port],
     http: http && [http],
   });
+  const isPrivate = deciding.some((policy) => policy.isPrivate);
+  const add = isPrivate ? 'ask its team to add' : 'add';
   const advice =
     caller === plaintextCaller
-      ? `make the call mTLS; or, to admit every plaintext client, add ${rule}`
-      : `to allow it, add ${rule}`;
-  return `no rule of policy ${names} allows it; ${advice}`;
+      ? `make the call mTLS; or, to admit every plaintext client, ${add} ${rule}`
+      : `to allow it, ${add} ${rule}`;
+  const subject = isPrivate ? `policy of namespace ${namespace}` : `rule of policy ${names}`;
+  return `no ${subject} allows it; ${advice}`;
 }
 
 /** Evaluates an observed connection against the current policies. Returns undefined if policies played no part in its outcome. */

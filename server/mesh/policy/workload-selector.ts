@@ -1,12 +1,25 @@
 /** Chooses the label selector of a workload's suggested policy. It must also match the pods of the workload's next release. */
 import type { KubeObject, Labels } from '../../../common/kube/kube-object.ts';
-import { labelSelectorSchema, matchesLabels } from '../../../common/kube/label-selector.ts';
-import type { MeshView } from '../mesh-view.ts';
+import {
+  labelSelectorSchema,
+  requirementsOf,
+  type LabelRequirement,
+} from '../../../common/kube/label-selector.ts';
+import type { ReportInput } from '../report/report-input.ts';
 import type { ObservedWorkload } from './observed-workloads.ts';
+import { LabelIndex } from '../../cluster/label-index.ts';
+import { lastingLabels, programOf } from '../observations/runs.ts';
+import { groupSteps, mapSteps, type Steps } from '../report/steps.ts';
 
-interface Selection {
+export interface JoinedWorkload extends ObservedWorkload {
+  /** The names of the workloads that it stands for. The first is its own. */
+  readonly runs: readonly string[];
+}
+
+export interface Selection {
   readonly podSelector: object;
-  /** The other workloads that it matches. */
+  /** The number of other workloads that it matches, and the first few of them. */
+  readonly overlaps: number;
   readonly alsoSelected: readonly string[];
   /** True if the workload has an owner whose selector could not be read. */
   readonly isGuess: boolean;
@@ -14,7 +27,7 @@ interface Selection {
 
 /** Returns the selectors of the workloads' owners by workload. Those that the server may not list are missing. */
 export async function readOwnerSelectors(
-  client: MeshView['client'],
+  client: ReportInput['client'],
   namespace: string,
   workloads: readonly ObservedWorkload[],
   signal: AbortSignal,
@@ -33,31 +46,73 @@ export async function readOwnerSelectors(
   return new Map((await Promise.all(lists)).flat());
 }
 
+/** Finds the workloads of a namespace that a selector matches. */
+export class WorkloadIndex {
+  readonly #members: LabelIndex<{ readonly labels: Labels; readonly workload: ObservedWorkload }>;
+  /** Many workloads may have the same selector, which then matches them all. */
+  readonly #results = new Map<string, Map<ObservedWorkload, readonly unknown[]>>();
+
+  constructor(workloads: readonly ObservedWorkload[]) {
+    this.#members = new LabelIndex(
+      workloads.flatMap((workload) => workload.members.map(({ labels }) => ({ labels, workload }))),
+    );
+  }
+
+  /** Returns the selected members by their workloads. */
+  selectedBy(
+    selector: readonly LabelRequirement[],
+  ): ReadonlyMap<ObservedWorkload, readonly unknown[]> {
+    const key = JSON.stringify(selector);
+    const result =
+      this.#results.get(key) ??
+      Map.groupBy(this.#members.matching(selector), ({ workload }) => workload);
+    this.#results.set(key, result);
+    return result;
+  }
+}
+
+/**
+ * Joins the workloads without a lasting owner, such as bare pods and Jobs, whose lasting labels are
+ * equal. One selector would match them all.
+ */
+export function* joinRuns(workloads: readonly ObservedWorkload[]): Steps<JoinedWorkload[]> {
+  const programs = yield* groupSteps(workloads, (workload) =>
+    [...ownerKinds, 'CronJob', 'MeshWorkload'].includes(kindOf(workload))
+      ? workload.name
+      : programOf(workload.name, workload.members[0]?.labels ?? {}),
+  );
+  return yield* mapSteps(programs.values(), (runs) => ({
+    name: runs[0]?.name ?? '',
+    runs: runs.map(({ name }) => name),
+    pods: runs.flatMap(({ pods }) => pods),
+    members: runs.flatMap(({ members }) => members),
+    calls: runs.flatMap(({ calls }) => calls),
+  }));
+}
+
 /** Returns the owner's selector, which cannot change, or else the labels that seem to last. Returns undefined if there are none. */
 export function selectorFor(
   workload: ObservedWorkload,
-  all: readonly ObservedWorkload[],
+  index: WorkloadIndex,
   ofOwner: unknown,
 ): Selection | undefined {
   const selectionOf = (podSelector: object, isGuess: boolean): Selection => {
-    const selector = labelSelectorSchema.parse(podSelector);
-    const others = all.filter(
-      (other) =>
-        other !== workload && other.members.some(({ labels }) => matchesLabels(selector, labels)),
-    );
-    return { podSelector, isGuess, alsoSelected: others.map(({ name }) => name) };
+    const selected = index.selectedBy(requirementsOf(labelSelectorSchema.parse(podSelector)));
+    const others = selected.keys().filter((other) => other !== workload);
+    return {
+      podSelector,
+      isGuess,
+      alsoSelected: [...others.take(maxNamedOverlaps).map(({ name }) => name)],
+      overlaps: selected.size - Number(selected.has(workload)),
+    };
   };
   if (labelSelectorSchema.safeParse(ofOwner).success) return selectionOf(ofOwner as object, false);
 
-  const shared = Object.entries(workload.members[0]?.labels ?? {})
-    .filter(
-      ([key, value]) =>
-        !changingLabel.test(key) && workload.members.every(({ labels }) => labels[key] === value),
-    )
+  const shared = lastingLabels(workload.members[0]?.labels ?? {})
+    .filter(([key, value]) => workload.members.every(({ labels }) => labels[key] === value))
     .filter(
       ([key, value]) => labelSelectorSchema.safeParse({ matchLabels: { [key]: value } }).success,
-    )
-    .sort(([a], [b]) => (a < b ? -1 : 1));
+    );
   if (shared.length === 0) return undefined;
   const isGuess = workload.pods.length > 0 && ownerKinds.includes(kindOf(workload));
   const byLabels = (matchLabels: Labels) => selectionOf({ matchLabels }, isGuess);
@@ -66,7 +121,7 @@ export function selectorFor(
     byLabels(Object.fromEntries(naming)),
     byLabels(Object.fromEntries(shared)),
   ];
-  return naming.length > 0 && short.alsoSelected.length === full.alsoSelected.length ? short : full;
+  return naming.length > 0 && short.overlaps === full.overlaps ? short : full;
 }
 
 export function kindOf({ name }: ObservedWorkload): string {
@@ -75,5 +130,4 @@ export function kindOf({ name }: ObservedWorkload): string {
 
 const ownerKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'];
 const namingLabel = /^(app|k8s-app|name|component|app\.kubernetes\.io\/(name|instance|component))$/;
-const changingLabel =
-  /(^|\/)(chart|controller-uid|job-name|job-completion-index|pod-name|pod-index|pod-template-generation)$|(^|[-_./])(hash|version|revision|commit|build|sha|tag)$/;
+const maxNamedOverlaps = 3;

@@ -4,6 +4,8 @@ import { test, type TestContext } from 'node:test';
 import { RecordedLog } from '../../../testkit/envoy/envoy-service.ts';
 import { FakeClock } from '../../../testkit/fake-clock.ts';
 import { QueryResponder } from './query-responder.ts';
+import type { KubeObject } from '../../../common/kube/kube-object.ts';
+import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
 
 /** Starts with these queries, and records each write as `SECOND VERB NAMESPACE/NAME`. */
 function start(
@@ -27,26 +29,38 @@ function start(
     writes.push(`${(clock.monotonic() - startedMs) / 1000} ${verb} ${keyIn(path)}`);
     return Promise.resolve(bodies.push(body));
   };
-  void new QueryResponder({
-    client: {
-      get: (path) =>
-        Promise.resolve(
-          items.find((one) => one.metadata.uid === keyIn(path)) ?? {
-            items,
-            metadata: { resourceVersion: '7' },
-          },
-        ),
-      async *watch(_, signal) {
-        yield await clock.sleep(1e9, signal).then(() => ({}));
+  const startServer = () =>
+    void new QueryResponder({
+      client: {
+        get: (path) =>
+          Promise.resolve(
+            items.find((one) => one.metadata.uid === keyIn(path)) ?? {
+              items,
+              metadata: { resourceVersion: '7' },
+            },
+          ),
+        async *watch(_, signal) {
+          yield await clock.sleep(1e9, signal).then(() => ({}));
+        },
+        async mergePatch(path, patch) {
+          if (path.endsWith('/status')) return record('answer', path, patch);
+          const { metadata } =
+            items.find((one) => one.metadata.uid === keyIn(path)) ?? assert.fail();
+          assert.partialDeepStrictEqual(patch, { metadata: { resourceVersion: '7' } });
+          return {
+            metadata: Object.assign(metadata, (patch as KubeObject).metadata, {
+              resourceVersion: '8',
+            }),
+          };
+        },
+        delete: (path, _, options) => record('delete', path, options),
       },
-      mergePatch: (path, patch) => record('answer', path, patch),
-      delete: (path, _, options) => record('delete', path, options),
-    },
-    answer: () => answer(clock),
-    clock,
-    log: new RecordedLog(),
-  }).run(t.signal);
-  return { clock, writes, bodies };
+      answer: () => answer(clock),
+      clock,
+      log: new RecordedLog(),
+    }).run(t.signal);
+  startServer();
+  return { clock, writes, bodies, startServer };
 }
 
 test('QueryResponder gives a namespace a tenth of its time, answers others meanwhile, and deletes only what it answered', async (t) => {
@@ -61,13 +75,18 @@ test('QueryResponder gives a namespace a tenth of its time, answers others meanw
     '12 delete shop/a',
   ]);
   assert.partialDeepStrictEqual(bodies, [
-    { metadata: { resourceVersion: '7' } },
+    { metadata: { resourceVersion: '8' } },
     { preconditions: { uid: 'shop/a' } },
   ]);
 });
 
 for (const [what, answer, error] of [
   ['an answer that etcd cannot hold', () => Promise.resolve(randomBytes(400_000)), /too large/],
+  [
+    'how to ask for less',
+    () => Promise.reject(new SpiffeError('RESOURCE_EXHAUSTED', 'add -since')),
+    /add -since/,
+  ],
   [
     'its own failure, without the details',
     () => Promise.reject(new Error('db.internal')),
@@ -86,4 +105,13 @@ test('QueryResponder pauses a namespace for at most 18 seconds after an answer t
   );
   await clock.advance(35_000);
   assert.ok(writes.includes('34 answer shop/b'), writes.join());
+});
+
+test('no other server computes a query during which a server has died, and one deletes it', async (t) => {
+  let computed = 0;
+  const { clock, writes, startServer } = start(t, ['shop/a'], () => new Promise(() => computed++));
+  await clock.advance(1_000);
+  startServer();
+  await clock.advance(60_000);
+  assert.deepEqual([computed, writes], [1, ['46 delete shop/a']]);
 });

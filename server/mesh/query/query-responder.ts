@@ -1,8 +1,9 @@
-// Answers the MeshQuery objects of a cluster. Every server does, and the first answer counts.
+// Answers the MeshQuery objects of a cluster. A server claims a query before it computes the
+// answer, so no query is computed twice, not even one that ended its server.
 import { gzipSync } from 'node:zlib';
 import { Alarm } from '../../../common/clock/alarm.ts';
 import type { Clock } from '../../../common/clock/clock.ts';
-import { hasCode, SpiffeError } from '../../../common/errors/spiffe-error.ts';
+import { hasCode } from '../../../common/errors/spiffe-error.ts';
 import { KubeApiError, type KubeClient } from '../../../common/kube/kube-client.ts';
 import type { KubeObject } from '../../../common/kube/kube-object.ts';
 import { ListWatch } from '../../../common/kube/list-watch.ts';
@@ -97,12 +98,15 @@ export class QueryResponder {
     const { client, clock, log } = this.#options;
     const { namespace, name, uid, next } = query;
     const path = `${queriesPath(namespace)}/${name}`;
+    let keepMs = unansweredKeptMs;
     try {
       const { metadata, spec, status } = (await client.get(path, signal)) as KubeObject;
       // Names are used again, so each write names the version that it means.
       const { resourceVersion } = metadata;
       if (metadata.uid !== uid) return;
       if (next === 'delete') {
+        if (status === undefined)
+          log.warn('Deleting a mesh query that no server has answered', { namespace });
         // A finalizer would keep the namespace from being deleted.
         if ('finalizers' in metadata)
           await client.mergePatch(
@@ -111,9 +115,13 @@ export class QueryResponder {
             signal,
           );
         await client.delete(path, signal, { preconditions: { uid } });
-      } else if (status === undefined) {
+      } else if (status !== undefined) keepMs = keptMs;
+      else if (metadata.annotations?.[claimAnnotation] === undefined) {
+        const claim = { metadata: { resourceVersion, annotations: { [claimAnnotation]: 'true' } } };
+        const claimed = (await client.mergePatch(path, claim, signal)) as KubeObject;
+        keepMs = keptMs;
         const patch = {
-          metadata: { resourceVersion },
+          metadata: { resourceVersion: claimed.metadata.resourceVersion },
           status: await this.#statusFor(namespace, spec, signal),
         };
         await client.mergePatch(`${path}/status`, patch, signal);
@@ -125,7 +133,7 @@ export class QueryResponder {
         log.warn('Failed to handle a mesh query', { namespace, error });
     } finally {
       query.next = 'delete';
-      query.dueMs = clock.monotonic() + keptMs;
+      query.dueMs = clock.monotonic() + keepMs;
     }
   }
 
@@ -134,16 +142,22 @@ export class QueryResponder {
     const startedMs = clock.monotonic();
     try {
       const parsed = parseJsonAs(querySpecSchema, JSON.stringify(spec), 'the query');
-      const answer = gzipSync(await this.#options.answer(namespace, parsed, signal)).toString(
-        'base64',
-      );
-      if (answer.length <= maxAnswerLength) return { answer };
-      throw new SpiffeError(
-        'INVALID_ARGUMENT',
-        'the answer is too large for a query; for "connections", add -workloads',
-      );
+      const encoded = await this.#options.answer(namespace, parsed, signal);
+      const answer = encoded.length <= maxEncodedBytes && gzipSync(encoded).toString('base64');
+      if (answer !== false && answer.length <= maxAnswerLength) return { answer };
+      const reason = 'is too large for a query';
+      log.warn('Stopped a report that exceeded its budget', {
+        method: parsed.method,
+        namespace,
+        reason,
+      });
+      return {
+        error: `the answer ${reason}; for "connections", add -workloads, and for "policy", choose a shorter time with -since`,
+      };
     } catch (error) {
-      if (hasCode(error, 'INVALID_ARGUMENT', 'NOT_FOUND', 'PERMISSION_DENIED'))
+      if (
+        hasCode(error, 'INVALID_ARGUMENT', 'NOT_FOUND', 'PERMISSION_DENIED', 'RESOURCE_EXHAUSTED')
+      )
         return { error: error.message.slice(0, 4_096) };
       // Any other error may name the database, or a file of another namespace.
       log.warn('Failed to answer a mesh query', { namespace, error });
@@ -162,5 +176,10 @@ export class QueryResponder {
 
 /** How long an answer can be read. Only the server deletes a query, so this also limits their rate. */
 const keptMs = 10_000;
+/** Longer than the server that has claimed a query needs to answer and delete it. */
+const unansweredKeptMs = 45_000;
+const claimAnnotation = 'sigil.dev/claimed';
+/** More would not fit after compression, which holds the server's thread. */
+const maxEncodedBytes = 16 * 2 ** 20;
 /** An answer that took longer has mostly waited, as for the log of a dead node. The next query must not time out for that. */
 const maxPauseMs = 18_000;

@@ -1,10 +1,13 @@
 // This folder builds the reports behind the `mesh` commands, the console and pod events. Reports only read the mesh's state, and
 // an agent can report connections only for the pods on its own node.
 import {
+  isOutbound,
   isPlausible,
+  joinsReplicas,
   keyOfTotal,
   keepTotal,
   outcomes,
+  takeReplicas,
   type ConnectionTotal,
 } from '../../../mesh/connections/connection-total.ts';
 import { RecentPods } from '../../../mesh/connections/recent-pods.ts';
@@ -50,11 +53,6 @@ export interface Report {
   readonly isOverflowed: boolean;
 }
 
-/** Returns true for the outcomes that the calling sidecar reports. */
-export function isOutbound(outcome: string): boolean {
-  return outcome === 'sent_plain' || outcome === 'unreachable';
-}
-
 /** The newest connections that agents reported to this server, pod by pod, with names in place of addresses. */
 export class ConnectionLog {
   readonly #objects: ObjectsView;
@@ -72,9 +70,10 @@ export class ConnectionLog {
     if (pod === undefined || nodeUids.get(pod.node) !== nodeUid || !isWellFormed(total))
       return undefined;
     const { port, outcome, detail, count, added = 0, overflowed = false } = total;
-    const key = keyOfTotal(total);
     const ofPod = this.#pods.get(pod.key) ?? new Map<string, Connection>();
-    const before = ofPod.get(key);
+    const isJoined = joinsReplicas(total, ofPod);
+    const key = keyOfTotal({ ...total, all_replicas: isJoined });
+    const before = ofPod.get(key) ?? (isJoined ? sumOf(takeReplicas(total, ofPod)) : undefined);
     const isStolen = this.#objects.isOfOtherNamespace(total.own_id, pod.namespace);
     const own = endOf(pod, isStolen ? '' : total.own_id);
     const owner = this.#findOwner(total);
@@ -94,21 +93,22 @@ export class ConnectionLog {
       last_seen_ms: total.last_seen_ms,
       hides_client_address: total.hides_client_address === true,
     };
-    keepTotal(ofPod, key, connection);
+    // An agent before 0.6 counts each replica apart, so only its increments can be added up.
+    const isPart = isJoined && total.all_replicas !== true && before !== undefined;
+    const kept = isPart
+      ? { ...connection, count: Math.max(count, before.count + added) }
+      : connection;
+    keepTotal(ofPod, key, kept);
     this.#pods.set(pod.key, ofPod, bytesOf(ofPod));
     // An agent that missed the answer to a report sends its increments again. One that restarted counts from zero.
-    const unseen = before === undefined || before.count > count ? count : count - before.count;
+    const unseen =
+      isPart || before === undefined || before.count > count ? count : count - before.count;
     return { pod, connection, added: Math.min(added, unseen), isOverflowed: overflowed };
   }
 
-  /** Returns the matching connections, newest first. */
-  list(matches: (connection: Connection) => boolean): Connection[] {
-    return [
-      ...this.#pods
-        .values()
-        .flatMap((ofPod) => ofPod.values())
-        .filter(matches),
-    ].sort((a, b) => b.last_seen_ms - a.last_seen_ms);
+  /** Returns the connections that the pods of a namespace reported; for the empty one, all. */
+  reportedIn(namespace: string): Connection[] {
+    return [...this.#pods.values(namespace).flatMap((ofPod) => ofPod.values())];
   }
 
   /**
@@ -129,6 +129,11 @@ export class ConnectionLog {
       owner.isExternal && peerId !== '' && !this.#objects.idsOf(owner).includes(peerId);
     return isOther || owner.createdMs > lastSeenMs ? undefined : owner;
   }
+}
+
+function sumOf(replicas: readonly Connection[]): Connection | undefined {
+  const newest = replicas.at(-1);
+  return newest && { ...newest, count: replicas.reduce((sum, { count }) => sum + count, 0) };
 }
 
 function withAddress(caller: End, { address, peer_id: peerId }: ConnectionTotal): End {

@@ -6,16 +6,15 @@ import { findPeers } from '../../../mesh/destinations/directory.ts';
 import { hostAndPort } from '../../../common/text/host-port.ts';
 import { scopeAnnotation } from '../../../mesh/webhook/pod-spec.ts';
 import { sshPort } from '../../../mesh/workload/workload.ts';
-import type { MeshView } from '../mesh-view.ts';
+import type { ReportInput, ReportObjects } from './report-input.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import { findMissingBundle, foreignDomainsOf, type Federation } from '../model/federation.ts';
-import type { ObjectsView } from '../model/mesh-objects.ts';
 import { findPlainCause, refusesPlain, type Backend, type Route } from '../model/routes.ts';
 import { maxPorts, overBudgetCause } from '../model/route-budget.ts';
 import { blockHint, blockText } from '../policy/blocks.ts';
 
 type Mesh = Federation &
-  Pick<MeshView, 'objects' | 'builder' | 'socketBalancer' | 'callers' | 'observations'>;
+  Pick<ReportInput, 'objects' | 'builder' | 'socketBalancer' | 'callers' | 'observations'>;
 
 interface Verdict {
   readonly outcome: 'mtls' | 'plain' | 'refused' | 'reset';
@@ -272,7 +271,7 @@ function readyBackends(backends: readonly Backend[]): readonly Backend[] {
   return ready.length > 0 ? ready : backends;
 }
 
-function plain(objects: ObjectsView, cause: string, backends: readonly Backend[]): Verdict {
+function plain(objects: ReportObjects, cause: string, backends: readonly Backend[]): Verdict {
   const strict = backends.find((backend) => refusesPlain(objects, backend));
   return strict === undefined
     ? { outcome: 'plain', message: cause }

@@ -5,6 +5,7 @@ import type { MeshView } from '../mesh-view.ts';
 import { findNodeProblems } from '../nodes/node-check.ts';
 import type { NamespaceFinding } from './finding.ts';
 import { namespaceFindings, refusedClients } from './namespace-findings.ts';
+import { waitFor, type Steps } from './steps.ts';
 
 interface ServiceReference {
   readonly namespace?: string;
@@ -13,11 +14,11 @@ interface ServiceReference {
 }
 
 /** Returns `namespaceFindings`, plus the findings that need requests to the API server. A collection that cannot be read becomes a note. */
-export async function checkNamespace(
+export function* checkNamespace(
   mesh: MeshView,
   namespace: string,
   signal: AbortSignal,
-): Promise<NamespaceFinding[]> {
+): Steps<NamespaceFinding[]> {
   const inspect = (path: string, find: (object: KubeObject) => NamespaceFinding[]) =>
     mesh.client.get(`${path}?limit=${maxObjects}`, signal).then(
       (list) => (list as { items: KubeObject[] }).items.flatMap(find),
@@ -47,18 +48,20 @@ export async function checkNamespace(
       ({ name, clientConfig }) =>
         calledByApiServer(`the admission webhook ${name}`, clientConfig.service),
     );
-  const fromApiServer = await Promise.all([
-    inspect('/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations', webhooksOf),
-    inspect('/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations', webhooksOf),
-    inspect('/apis/apiregistration.k8s.io/v1/apiservices', ({ metadata, spec }) =>
-      calledByApiServer(`the APIService ${metadata.name}`, spec?.['service'] ?? undefined),
-    ),
-    inspect(`/api/v1/namespaces/${namespace}/resourcequotas`, quotaFindings),
-    mesh.isKubernetes ? installFindings(mesh, signal) : [],
-    mesh.isKubernetes ? nodeFindings(mesh, namespace, signal) : [],
-  ]);
+  const fromApiServer = yield* waitFor(
+    Promise.all([
+      inspect('/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations', webhooksOf),
+      inspect('/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations', webhooksOf),
+      inspect('/apis/apiregistration.k8s.io/v1/apiservices', ({ metadata, spec }) =>
+        calledByApiServer(`the APIService ${metadata.name}`, spec?.['service'] ?? undefined),
+      ),
+      inspect(`/api/v1/namespaces/${namespace}/resourcequotas`, quotaFindings),
+      mesh.isKubernetes ? installFindings(mesh, signal) : [],
+      mesh.isKubernetes ? nodeFindings(mesh, namespace, signal) : [],
+    ]),
+  );
   const order = ['permissive', 'strict', 'note'];
-  return [...fromApiServer.flat(), ...namespaceFindings(mesh, namespace)].sort(
+  return [...fromApiServer.flat(), ...(yield* namespaceFindings(mesh, namespace))].sort(
     (a, b) => order.indexOf(a.breaks) - order.indexOf(b.breaks),
   );
 }

@@ -8,9 +8,10 @@ import { observedWorkloads } from '../policy/observed-workloads.ts';
 import { findNamespaceExemption, unprotectedPorts } from './pod-mesh-status.ts';
 import type { NamespaceFinding } from './finding.ts';
 import { poolingFindings } from './pooling-findings.ts';
+import { mapSteps, type Steps } from './steps.ts';
 
 /** Returns what the label sigil/mesh would change in a namespace, using only the server's in-memory state. */
-export function namespaceFindings(mesh: MeshView, namespace: string): NamespaceFinding[] {
+export function* namespaceFindings(mesh: MeshView, namespace: string): Steps<NamespaceFinding[]> {
   if (findNamespaceExemption(mesh.objects, namespace) !== undefined) {
     return [
       {
@@ -24,9 +25,9 @@ export function namespaceFindings(mesh: MeshView, namespace: string): NamespaceF
   const pods = [...mesh.objects.podsByNamespace.of(namespace)];
   const services = [...mesh.objects.servicesByNamespace.of(namespace)];
   const findings = [
-    ...pods.flatMap((pod) => podFindings(mesh, pod)),
-    ...services.flatMap((service) => serviceFindings(mesh, service)),
-    ...trafficFindings(mesh, namespace),
+    ...(yield* mapSteps(pods, (pod) => podFindings(mesh, pod))).flat(),
+    ...(yield* mapSteps(services, (service) => serviceFindings(mesh, service))).flat(),
+    ...(yield* trafficFindings(mesh, namespace)),
     ...poolingFindings(mesh, namespace),
     ...dependencyFindings(mesh, (pod) => pod.namespace === namespace),
   ];
@@ -133,31 +134,32 @@ function serviceFindings(mesh: MeshView, service: Service): NamespaceFinding[] {
   ];
 }
 
-function trafficFindings(mesh: MeshView, namespace: string): NamespaceFinding[] {
+function* trafficFindings(mesh: MeshView, namespace: string): Steps<NamespaceFinding[]> {
   const nowMs = mesh.clock.now();
-  const callers = observedWorkloads(mesh, namespace, nowMs - recentMs).flatMap(({ name, calls }) =>
-    calls.flatMap(({ outcome, from, to, port, last_seen_ms: lastMs }): NamespaceFinding[] => {
-      const pod = mesh.objects.pods.get(to.name);
-      const hasSwitched = calls.some(
-        (one) =>
-          one.outcome === 'mtls' &&
-          one.from.workload === from.workload &&
-          one.port === port &&
-          one.last_seen_ms > lastMs,
-      );
-      if (outcome !== 'plain' || (from.workload !== '' && hasSwitched)) return [];
-      if (pod !== undefined && !wouldRefusePlaintext(mesh, pod, port)) return [];
-      const message = `${from.workload || 'an unknown client'} called port ${port} in plaintext within the last day`;
-      return [
-        {
-          breaks: 'strict',
-          subject: name,
-          message,
-          fix: `bring the caller into the mesh, or ${permissiveFix([port])}`,
-        },
-      ];
-    }),
-  );
+  const workloads = yield* observedWorkloads(mesh, namespace, nowMs - recentMs);
+  const callers = yield* mapSteps(workloads, ({ name, calls }) => {
+    const secured = calls.filter(({ outcome }) => outcome === 'mtls').toReversed();
+    const securedMs = new Map(
+      secured.map((call) => [`${call.from.workload} ${call.port}`, call.last_seen_ms]),
+    );
+    return calls.flatMap(
+      ({ outcome, from, to, port, last_seen_ms: lastMs }): NamespaceFinding[] => {
+        const pod = mesh.objects.pods.get(to.name);
+        const hasSwitched = (securedMs.get(`${from.workload} ${port}`) ?? -Infinity) > lastMs;
+        if (outcome !== 'plain' || (from.workload !== '' && hasSwitched)) return [];
+        if (pod !== undefined && !wouldRefusePlaintext(mesh, pod, port)) return [];
+        const message = `${from.workload || 'an unknown client'} called port ${port} in plaintext within the last day`;
+        return [
+          {
+            breaks: 'strict',
+            subject: name,
+            message,
+            fix: `bring the caller into the mesh, or ${permissiveFix([port])}`,
+          },
+        ];
+      },
+    );
+  });
   const gaps = namespaceGaps(mesh, namespace, nowMs)
     .filter(({ until_ms: untilMs }) => nowMs - untilMs < recentMs)
     .map(({ message }): NamespaceFinding => ({
@@ -166,7 +168,7 @@ function trafficFindings(mesh: MeshView, namespace: string): NamespaceFinding[] 
       message,
       fix: 'run it in permissive mode for a day, and check again before strict',
     }));
-  return [...callers, ...gaps];
+  return [...callers.flat(), ...gaps];
 }
 
 function wouldRefusePlaintext({ objects }: MeshView, pod: Pod, port: number): boolean {

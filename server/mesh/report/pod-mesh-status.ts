@@ -6,10 +6,11 @@ import {
   type PortRange,
 } from '../../../mesh/sidecar/sidecar.ts';
 import type { Pod } from '../model/facts.ts';
-import type { ObjectsView } from '../model/mesh-objects.ts';
+import type { ReportObjects } from './report-input.ts';
 import { findMode, isSystemNamespace, meshLabel } from '../../../mesh/webhook/pod-spec.ts';
 import { webhookName } from '../../../mesh/webhook/trust.ts';
 import type { Policy } from '../policy/resolve-policy.ts';
+import { selecting } from '../policy/selecting.ts';
 
 export const meshStatusReasons = [
   'WrongLabel',
@@ -28,7 +29,7 @@ export interface PodMeshStatus {
 }
 
 interface MeshContext {
-  readonly objects: ObjectsView;
+  readonly objects: ReportObjects;
   readonly callers: { readonly blocked: ReadonlySet<string> };
   /** The version of this server. */
   readonly version: string;
@@ -104,7 +105,7 @@ export function findMeshStatus(mesh: MeshContext, pod: Pod): PodMeshStatus | und
 }
 
 /** Returns the mode that a new copy of the pod would get. Its own label counts only in a labelled namespace. */
-export function wantedMode({ namespaces }: ObjectsView, pod: Pod): MeshMode | undefined {
+export function wantedMode({ namespaces }: ReportObjects, pod: Pod): MeshMode | undefined {
   if (pod.isExternal) return pod.sidecar?.mode;
   const ofNamespace = namespaces.get(pod.namespace)?.mode;
   return ofNamespace && (findMode(pod.labels) ?? ofNamespace);
@@ -112,7 +113,7 @@ export function wantedMode({ namespaces }: ObjectsView, pod: Pod): MeshMode | un
 
 /** Describes the ports on which a pod accepts plaintext, by its mode and by these policies; empty if there are none. */
 export function plainAccess(pod: Pod, policies: readonly Policy[]): string {
-  return describePorts(new PodAccess(pod, policies).plaintextPorts);
+  return describePorts(new PodAccess(pod, selecting(policies, pod.labels)).plaintextPorts);
 }
 
 export function describePorts(ports: readonly PortRange[]): string {
@@ -121,7 +122,7 @@ export function describePorts(ports: readonly PortRange[]): string {
 }
 
 /** Returns the UDP and SCTP ports that the pod declares or that its Services lead to. No sidecar sees their traffic. */
-export function unprotectedPorts(objects: ObjectsView, pod: Pod): string[] {
+export function unprotectedPorts(objects: ReportObjects, pod: Pod): string[] {
   return [...new Set([pod, ...objects.servicesOf(pod)].flatMap(({ otherPorts }) => otherPorts))]
     .slice(0, maxListedPorts)
     .sort();
@@ -129,7 +130,7 @@ export function unprotectedPorts(objects: ObjectsView, pod: Pod): string[] {
 
 /** Returns why no pod of a namespace gets a sidecar, whatever its label. */
 export function findNamespaceExemption(
-  { services }: ObjectsView,
+  { services }: ReportObjects,
   name: string,
 ): string | undefined {
   return isSystemNamespace(name) || services.has(`${name}/${webhookName}`)

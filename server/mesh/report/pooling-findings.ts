@@ -10,9 +10,7 @@ const manyConnections = 1_000;
 /** Returns the HTTP ports of a namespace's Services that pooling would make cheaper, and the mistakes in their annotations. */
 export function poolingFindings(mesh: MeshView, namespace: string): NamespaceFinding[] {
   const counts = new Map<string, number>();
-  const calls = mesh.connections.list(
-    ({ outcome, to }) => outcome === 'mtls' && to.name.startsWith(`${namespace}/`),
-  );
+  const calls = mesh.connections.reportedIn(namespace).filter(({ outcome }) => outcome === 'mtls');
   for (const { to, port, count } of calls)
     counts.set(`${to.name} ${port}`, (counts.get(`${to.name} ${port}`) ?? 0) + count);
   const isBusy = ({ pod, port }: Backend) =>

@@ -1,21 +1,22 @@
 import { isPrivate } from '../../../mesh/connections/private-address.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
-import type { MeshView } from '../mesh-view.ts';
+import type { ReportInput } from './report-input.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import { knownConnections } from '../observations/connections.ts';
 import { gapsOf, isReporting, type Gap } from '../observations/coverage.ts';
 import { callerNameOf, sharedName } from '../observations/fact.ts';
 import type { Connection } from './connection-log.ts';
+import type { Steps } from './steps.ts';
 
 type End = Connection['from'];
 
 /** Returns every connection that is or may be from `callers` to `called`, and why some may be missing. */
-export function seenBetween(
-  mesh: MeshView,
+export function* seenBetween(
+  mesh: ReportInput,
   callers: readonly Pod[],
   called: readonly (Pod | Service)[],
   nowMs: number,
-): { seen: Connection[]; unheard_nodes: string[]; gaps: Gap[] } {
+): Steps<{ seen: Connection[]; unheard_nodes: string[]; gaps: Gap[] }> {
   const pods = called.filter((one) => one.kind === 'pod');
   const exposed = [...new Set(pods.flatMap((pod) => mesh.objects.servicesOf(pod)))].filter(
     ({ nodePorts, externalAddresses }) => nodePorts.length + externalAddresses.length > 0,
@@ -43,8 +44,9 @@ export function seenBetween(
   // A stored connection names only the newest pods of two workloads, so stored plaintext may have come from any of their pods.
   const isLocal = nodes.every((node) => mesh.isServed(node));
   return {
-    seen: knownConnections(
+    seen: yield* knownConnections(
       mesh,
+      '',
       byPod,
       (one) => byPod(one) || (!isLocal && one.outcome !== 'mtls' && byWorkload(one)),
     ),

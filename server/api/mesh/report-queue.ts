@@ -1,0 +1,24 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
+
+/**
+ * Lets the connection reports of agents pass one in each turn of the event loop, so that a fleet
+ * that reports at once delays no change of the table. A waiting report is held in memory, so their
+ * totals are limited.
+ */
+export class ReportQueue {
+  #last: Promise<void> = Promise.resolve();
+  #waitingTotals = 0;
+
+  /** Waits for a turn. Throws RESOURCE_EXHAUSTED if the queue is full; agents then try again. */
+  async enter(totals: number): Promise<void> {
+    if (this.#waitingTotals >= maxWaitingTotals)
+      throw new SpiffeError('RESOURCE_EXHAUSTED', 'too many connection reports are waiting');
+    this.#waitingTotals += totals;
+    await (this.#last = this.#last.then(() => nextTurn()));
+    this.#waitingTotals -= totals;
+  }
+}
+
+/** About 10 MiB. */
+const maxWaitingTotals = 20_000;
