@@ -5,11 +5,12 @@ import { collections } from '../cluster/kinds.ts';
 /**
  * Warns if a cluster has outgrown the server's memory limit, for `k8s check`. `limitBytes` is the result of
  * `memoryLimitBytes` in the server's container. Without a limit there is no finding.
+ * `rows` is the number of observations that the server holds.
  */
 export async function checkMemory(
   cluster: string,
   api: ClusterReader,
-  limitBytes: number,
+  { limitBytes, rows }: { readonly limitBytes: number; readonly rows: number },
   signal: AbortSignal,
 ): Promise<Finding[]> {
   if (limitBytes === 0 || limitBytes > Number.MAX_SAFE_INTEGER) return [];
@@ -18,10 +19,12 @@ export async function checkMemory(
   try {
     const nodes = await count(api, collections.Node.path, signal);
     const pods = await count(api, collections.Pod.path, signal);
-    const neededMib = Math.ceil(baseMib + (nodes * kibPerNode + pods * kibPerPod) / 1024);
+    const neededMib = Math.ceil(
+      baseMib + (nodes * kibPerNode + pods * kibPerPod + rows * kibPerRow) / 1024,
+    );
     const limitMib = Math.floor(limitBytes / 2 ** 20);
     if (neededMib <= limitMib) return [ok(what)];
-    const detail = `${nodes} nodes and ${pods} pods need about ${neededMib} MiB, and the limit is ${limitMib} MiB`;
+    const detail = `${nodes} nodes, ${pods} pods and ${rows} rows of observed calls need about ${neededMib} MiB, and the limit is ${limitMib} MiB`;
     const fix = `set the chart's server.resources.limits.memory to at least ${Math.ceil(neededMib / 1024)}Gi`;
     return [warning(what, detail, fix)];
   } catch (error) {
@@ -45,3 +48,4 @@ async function count(api: ClusterReader, path: string, signal: AbortSignal): Pro
 const baseMib = 256;
 const kibPerNode = 120;
 const kibPerPod = 20;
+const kibPerRow = 2;

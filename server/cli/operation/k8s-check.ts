@@ -6,6 +6,7 @@ import { checkNodes } from '../../mesh/nodes/node-check.ts';
 import { checkPolicyCrd, policyRights } from '../../mesh/policy/install-check.ts';
 import { registrarRights } from '../../registrar/needed-rights.ts';
 import { checkRunningServer } from '../check/running-server.ts';
+import { checkStoredTraffic, countObservedRows } from '../check/traffic-findings.ts';
 import { configFlags, loadConfig } from './config-flags.ts';
 
 /**
@@ -23,7 +24,10 @@ export const k8sCheck = createK8sCheck(configFlags, async (flags, io) => {
   const hasMesh = (cluster: string) =>
     config.registration.some(({ name, mesh }) => name === cluster && mesh !== undefined);
   return {
-    checkRunning: (host) => checkRunningServer(config, host),
+    checkRunning: async (host) => [
+      ...(await checkRunningServer(config, host)),
+      ...(await checkStoredTraffic(config, host)),
+    ],
     check: (host) =>
       plugins.check({
         ...host,
@@ -34,7 +38,15 @@ export const k8sCheck = createK8sCheck(configFlags, async (flags, io) => {
                 ...(await checkMesh(cluster, api, host.clock.now(), host.signal)),
                 ...(await checkNodes(cluster, api, host.signal)),
                 await checkPolicyCrd(cluster, api, host.signal),
-                ...(await checkMemory(cluster, api, memoryLimitBytes(), host.signal)),
+                ...(await checkMemory(
+                  cluster,
+                  api,
+                  {
+                    limitBytes: memoryLimitBytes(),
+                    rows: await countObservedRows(config, cluster),
+                  },
+                  host.signal,
+                )),
               ]
             : [],
       }),

@@ -1,0 +1,66 @@
+import {
+  findingsAbout,
+  type CheckHost,
+  type ClusterReader,
+  type Finding,
+} from '../../../common/catalog/finding.ts';
+import { withRpcClient } from '../../../common/cli/rpc-client.ts';
+import { messageOf } from '../../../common/errors/spiffe-error.ts';
+import type { KubeObject } from '../../../common/kube/kube-object.ts';
+import { meshService } from '../../../common/rpc/services/server-mesh.ts';
+import type { ServerConfig } from '../../config.ts';
+import { clientFor } from '../../publication/config-map.ts';
+import { warningRatio } from '../../state/state-format.ts';
+import { trafficUse } from '../../state/stored-traffic.ts';
+
+/** Checks the traffic Secret of a server that has one, and a mesh. */
+export async function checkStoredTraffic(
+  config: ServerConfig,
+  host: CheckHost,
+): Promise<Finding[]> {
+  const { stateSecret, registration } = config;
+  if (stateSecret === undefined || registration.every(({ mesh }) => mesh === undefined)) return [];
+  const { namespace, name, kubeconfig_path: kubeConfigFile } = stateSecret;
+  const api: ClusterReader = {
+    get: async (...request) => clientFor(kubeConfigFile, host).get(...request),
+  };
+  return trafficFindings(api, namespace, `${name}-traffic`, host.signal);
+}
+
+/** Warns if the observed calls nearly fill their Secret, or no longer fit. */
+export async function trafficFindings(
+  api: ClusterReader,
+  namespace: string,
+  name: string,
+  signal: AbortSignal,
+): Promise<Finding[]> {
+  const { ok, warning } = findingsAbout(`The Secret ${namespace}/${name}`);
+  const what = 'space for all observed calls';
+  const fix =
+    'shorten mesh_observation_retention, or move to a volume or PostgreSQL; see docs/storage.md';
+  try {
+    const secret = (await api.get(
+      `/api/v1/namespaces/${namespace}/secrets/${name}`,
+      signal,
+    )) as KubeObject;
+    const value = secret.data?.['traffic'];
+    if (typeof value !== 'string') return [];
+    const { usedRatio, dropped } = trafficUse(Buffer.from(value, 'base64'));
+    if (dropped > 0)
+      return [
+        warning(what, `${dropped} rows do not fit, and a new server pod would lack them`, fix),
+      ];
+    if (usedRatio < warningRatio) return [ok(what)];
+    return [warning(what, `it is ${Math.floor(usedRatio * 100)} % full`, fix)];
+  } catch (error) {
+    return [warning(what, `not checked: ${messageOf(error)}`, 'let the server get that Secret')];
+  }
+}
+
+/** Returns the number of observations that the server in this pod holds; 0 if it does not answer. */
+export function countObservedRows({ socketPath }: ServerConfig, cluster: string): Promise<number> {
+  return withRpcClient({ socketPath, peer: 'server' }, async (client) => {
+    const { observed_rows: rows } = await client.call(meshService.CheckCluster, { cluster });
+    return rows;
+  }).catch(() => 0);
+}
