@@ -1,16 +1,21 @@
 /**
  * Measures one real server with the agents and pods of a large cluster. bench/README.md explains the options and columns.
  *
- * usage: main.ts NODES PODS [--part NAME,…] [--seconds 15] [--limit 1024] [--release 0.4.0] [--old-agents] [--real]
+ * usage: main.ts NODES PODS [--part NAME,…] [--seconds 15] [--limit 1024] [--storage secret] [--days 30]
+ *   [--release 0.4.0] [--old-agents] [--real]
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { accepts } from '../../integration/harness/programs.ts';
 import { inWorkspace } from '../../integration/harness/workspace.ts';
 import { policyKey, staleKey } from '../../mesh/destinations/table.ts';
+import { Connection } from '../../server/datastore/sqlite/connection.ts';
+import { SqliteObservations } from '../../server/datastore/sqlite/observations.ts';
+import { openPostgres, startPostgres } from '../../testkit/database/postgres.ts';
 import { freePort } from '../../testkit/network/free-port.ts';
 import { buildPrograms, buildRelease } from '../built.ts';
 import { selectParts } from '../parts.ts';
+import { storeHistory } from './history.ts';
 import { createMeter, type RealAgent } from './meter.ts';
 import { LimitedServer, startRealAgent } from './programs.ts';
 import { startRealApi } from './real-api.ts';
@@ -26,6 +31,8 @@ const { values: flags, positionals } = parseArgs({
     part: { type: 'string' },
     seconds: { type: 'string', default: '15' },
     limit: { type: 'string', default: '1024' },
+    storage: { type: 'string' },
+    days: { type: 'string', default: '30' },
     release: { type: 'string' },
     'old-agents': { type: 'boolean', default: false },
     real: { type: 'boolean', default: false },
@@ -35,9 +42,19 @@ const nodeCount = parseCount('NODES', positionals[0] ?? '100', 5_000);
 const podCount = parseCount('PODS', positionals[1] ?? String(nodeCount * 30), nodeCount * 110);
 const seconds = parseCount('--seconds', flags.seconds, 120);
 const limitMib = parseCount('--limit', flags.limit, 65_536);
+const days = flags.days === '0' ? 0 : parseCount('--days', flags.days, 30);
+const storageName = flags.storage ?? (flags.real || flags.release ? 'volume' : 'secret');
+if (storageName !== 'secret' && storageName !== 'volume' && storageName !== 'postgres')
+  throw new Error('--storage: must be secret, volume or postgres');
+if (storageName === 'secret' && flags.real)
+  throw new Error('--storage: secret needs the simulated API server');
 const parts = selectParts(scenarios, flags.part);
 const programs = flags.release === undefined ? buildPrograms() : buildRelease(flags.release);
 const agentPrograms = flags['old-agents'] ? buildRelease('0.4.0') : programs;
+
+const postgres = storageName === 'postgres' ? await startPostgres() : undefined;
+const storage =
+  storageName === 'postgres' ? { postgres: (await postgres?.emptySchema()) ?? '' } : storageName;
 
 await inWorkspace(async (workspace) => {
   const api = await (flags.real ? startRealApi(workspace) : SimulatedApi.start());
@@ -57,16 +74,24 @@ await inWorkspace(async (workspace) => {
       for (const node of nodes) node.onChange?.();
   });
   const port = await freePort();
-  const server = new LimitedServer(workspace, programs, api, port, limitMib);
+  const server = new LimitedServer(workspace, programs, api, {
+    name: 'server',
+    port,
+    limitMib,
+    storage,
+  });
+  const [servers, ports] = [[server], [port]];
   const [agents, realAgents]: [SimulatedAgent[], RealAgent[]] = [[], []];
   const specBytes = workloads.all.reduce((sum, { template }) => sum + template.length, 0);
   const specKb = Math.round(specBytes / workloads.all.length / 1000);
-  console.log(`${nodeCount} nodes, ${podCount} pods with a spec of ${specKb} kB, ${limitMib} MiB`);
-  const measure = createMeter({ api, server, progress, realAgents });
+  console.log(
+    `${nodeCount} nodes, ${podCount} pods with a spec of ${specKb} kB, ${limitMib} MiB, ${storageName}`,
+  );
+  const measure = createMeter({ api, servers, progress, realAgents });
   const fleet = { api, workloads, probes, server, agents, progress, seconds, measure };
   const join = async (node: Node) => {
     const token = await api.tokenOf(node.name);
-    const agent = new SimulatedAgent(node, port, progress);
+    const agent = new SimulatedAgent(node, ports, progress);
     await agent.attest(token);
     agents.push(agent);
     void agent.run(node.index / nodeCount);
@@ -78,6 +103,12 @@ await inWorkspace(async (workspace) => {
     await join(cyclic(nodes, 0));
     return [];
   });
+  if (postgres !== undefined) {
+    const setup = { name: 'second', port: await freePort(), limitMib, storage };
+    servers.push(new LimitedServer(workspace, programs, api, setup));
+    await until(() => accepts(setup.port));
+    ports.push(setup.port);
+  }
   // The others join as if they had the table. The scenario `cold` measures the other case.
   await measure('join', async () => {
     for (const { name } of realNodes)
@@ -92,6 +123,14 @@ await inWorkspace(async (workspace) => {
     );
     // Each agent repeats its first report after ten seconds.
     await sleep(6_000);
+    return untilEnforced(fleet, addPod(fleet));
+  });
+  await measure('history', async () => {
+    const store =
+      typeof storage === 'object'
+        ? (await openPostgres(storage.postgres)).observations
+        : new SqliteObservations(new Connection(`${server.running.dataDir}/datastore.sqlite3`));
+    console.log(`${await storeHistory(store, workloads, days)} rows from ${days} days`);
     return untilEnforced(fleet, addPod(fleet));
   });
   for (const part of parts) await part(fleet);

@@ -1,21 +1,24 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { residentMib } from '../process-use.ts';
-import type { startRealAgent } from './programs.ts';
+import type { LimitedServer, startRealAgent } from './programs.ts';
 import type { Fleet } from './scenarios.ts';
 
 export type RealAgent = Awaited<ReturnType<typeof startRealAgent>>;
 
-type Measured = Pick<Fleet, 'api' | 'server' | 'progress'> & {
+type Measured = Pick<Fleet, 'api' | 'progress'> & {
+  readonly servers: readonly LimitedServer[];
   readonly realAgents: readonly RealAgent[];
 };
 
 /** Returns `Fleet.measure`. It prints its row and then rejects if the server dies, or if the work does not end. */
-export function createMeter({ api, server, progress, realAgents }: Measured): Fleet['measure'] {
+export function createMeter({ api, servers, progress, realAgents }: Measured): Fleet['measure'] {
   let isFirst = true;
   return async (name, work) => {
     const writes = await api.countWrites();
-    server.sample();
-    Object.assign(server.use, { cpuMs: 0, starvedMs: 0, peakMib: 0 });
+    for (const server of servers) {
+      server.sample();
+      Object.assign(server.use, { cpuMs: 0, starvedMs: 0, peakMib: 0 });
+    }
     for (const counter of [progress, ...realAgents.map((one) => one.received)]) counter.bytes = 0;
     const startMs = performance.now();
     let delays: readonly number[] | undefined;
@@ -23,13 +26,15 @@ export function createMeter({ api, server, progress, realAgents }: Measured): Fl
     try {
       for (const working = work(); delays === undefined;) {
         delays = await Promise.race([working, sleep(100, undefined)]);
-        server.sample();
+        for (const server of servers) server.sample();
         agentMib = Math.max(agentMib, ...realAgents.map(({ process }) => residentMib(process.pid)));
         if (performance.now() - startMs > maxMs) throw new Error(`${name} did not end`);
       }
     } finally {
       const wallMs = performance.now() - startMs;
-      const { cpuMs, starvedMs, peakMib } = server.use;
+      const most = (field: keyof LimitedServer['use']) =>
+        Math.max(...servers.map(({ use }) => use[field]));
+      const [cpuMs, starvedMs, peakMib] = [most('cpuMs'), most('starvedMs'), most('peakMib')];
       const row = {
         '   scenario': name,
         'wall s': (wallMs / 1000).toFixed(1),

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
 import type { Programs } from '../../integration/harness/programs.ts';
@@ -9,20 +9,28 @@ import { freePort } from '../../testkit/network/free-port.ts';
 import { cpuMs, residentMib } from '../process-use.ts';
 import type { ClusterApi } from './cluster-api.ts';
 
+interface ServerSetup {
+  readonly name: string;
+  readonly port: number;
+  readonly limitMib: number;
+  readonly storage: 'secret' | 'volume' | { readonly postgres: string };
+}
+
 /** The real server, with the heap that Node takes in a container of `limitMib`. Its resident memory must stay below that limit. */
 export class LimitedServer {
   /** Sums over all its starts. `starvedMs` is the time for which its main thread waited for a core. */
   readonly use = { cpuMs: 0, starvedMs: 0, peakMib: 0 };
   readonly running: RunningServer;
   readonly #limitMib: number;
+  readonly #hasVolume: boolean;
+  #isStopping = false;
   #last = { cpuMs: 0, starvedMs: 0 };
 
   constructor(
     workspace: Workspace,
     programs: Programs,
     { access }: ClusterApi,
-    port: number,
-    limitMib: number,
+    { name, port, limitMib, storage }: ServerSetup,
   ) {
     writeFileSync(workspace.path('ca.crt'), access.caPem);
     writeFileSync(workspace.path('token'), access.token);
@@ -35,11 +43,20 @@ export class LimitedServer {
       trustDomain: 'example.test',
       logLevel: 'WARN',
       env: { KUBERNETES_SERVICE_HOST: '127.0.0.1', KUBERNETES_SERVICE_PORT: String(access.port) },
-      settings: ['registration { cluster "prod" { mesh {} } }'],
+      name,
+      settings: [
+        'registration { cluster "prod" { mesh {} } }',
+        `console_socket_path = "${workspace.path(`${name}-console.sock`)}"`,
+        storage === 'secret' ? 'state_secret { namespace = "sigil" }' : '',
+      ],
+      ...(typeof storage === 'object' && {
+        datastore: ['database_type = "postgres"', `connection_string = "${storage.postgres}"`],
+      }),
       nodeAttestors: [`"k8s_psat" { plugin_data { clusters = { ${cluster} } } }`],
     };
     this.running = new RunningServer(workspace, options, port);
     this.#limitMib = limitMib;
+    this.#hasVolume = storage !== 'secret';
     this.running.launch();
   }
 
@@ -51,10 +68,23 @@ export class LimitedServer {
     this.running.launch();
   }
 
+  /** Stops the server in good order and starts another, as a rollout does. With the Secret, its folder is empty. */
+  async replace(): Promise<void> {
+    this.sample();
+    this.#isStopping = true;
+    await this.running.process.stop();
+    if (!this.#hasVolume) rmSync(this.running.dataDir, { recursive: true });
+    mkdirSync(this.running.dataDir, { recursive: true });
+    this.#last = { cpuMs: 0, starvedMs: 0 };
+    this.running.launch();
+    this.#isStopping = false;
+  }
+
   /** Updates `use`. Throws if the server has exited, or has exceeded its limit. */
   sample(): void {
     const { process } = this.running;
     if (process.output.includes('heap out of memory')) throw new Error('heap out of memory');
+    if (this.#isStopping) return;
     process.assertRunning();
     const [, starvedNs] = readFileSync(`/proc/${process.pid}/schedstat`, 'utf8').split(' ');
     const now = { cpuMs: cpuMs(process.pid), starvedMs: Number(starvedNs) / 1e6 };

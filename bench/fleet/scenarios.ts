@@ -1,8 +1,10 @@
+import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { podKey } from '../../mesh/destinations/table.ts';
 import type { ClusterApi } from './cluster-api.ts';
 import type { LimitedServer } from './programs.ts';
-import type { SimulatedAgent } from './simulated-agent.ts';
+import { totalOf, type SimulatedAgent } from './simulated-agent.ts';
+import { SimulatedApi } from './simulated-api.ts';
 import type { TableProgress } from './table-progress.ts';
 import { cyclic, type Workload, type Workloads } from './workloads.ts';
 
@@ -20,6 +22,8 @@ export interface Fleet {
 }
 
 export const monitoring = { namespace: 'monitoring', serviceAccount: 'prometheus' };
+
+const everyReplica = Array.from({ length: 10 }, (_, at) => at);
 
 export const scenarios: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
   quiet: ({ measure, seconds }) => measure('quiet', () => sleep(seconds * 1000, [])),
@@ -67,18 +71,108 @@ export const scenarios: Readonly<Record<string, (fleet: Fleet) => Promise<void>>
       return delays;
     }),
 
-  /** Each pod gets a connection from three callers in every 5 s. The minute after the first reports is measured apart. */
+  /**
+   * Each pod gets a connection from every replica of its three callers. Then it gets one from each
+   * caller in every 5 s, each time from another replica. The minute after the first reports is
+   * measured apart.
+   */
   async traffic(fleet) {
     const { agents, measure } = fleet;
-    const run = async (seconds: number) => {
+    const run = async (seconds: number, replicasIn: (round: number) => readonly number[]) => {
       const [delayMs] = await Promise.all([
         sleep(3_000).then(() => changePolicy(fleet)),
-        paced(agents.length / 5, seconds, (turn) => cyclic(agents, turn).logConnections()),
+        paced(agents.length / 5, seconds, (turn) =>
+          cyclic(agents, turn).logConnections(replicasIn(Math.floor(turn / agents.length))),
+        ),
       ]);
       return [delayMs];
     };
-    await measure('(new pairs)', () => run(15));
-    await measure('traffic', () => run(60));
+    await measure('(new pairs)', () => run(15, (round) => (round === 0 ? everyReplica : [round])));
+    await measure('traffic', () => run(60, (round) => [round]));
+  },
+
+  /** All agents report each replica of each caller apart and at once, as those before 0.6 do to a new server. */
+  released: (fleet) =>
+    fleet.measure('released', () =>
+      whilePoliciesChange(
+        fleet,
+        Promise.all(fleet.agents.map((agent) => agent.report(agent.totalsFrom(everyReplica)))),
+      ),
+    ),
+
+  /** Each workload gets 17 more callers, which last called at some time in the month. */
+  pairs: (fleet) =>
+    fleet.measure('pairs', () => {
+      const { all } = fleet.workloads;
+      const below = (limit: number) => Math.floor(Math.random() * limit);
+      const calls = all.flatMap(({ pods }, at) =>
+        Array.from({ length: 17 }, (_, step) => {
+          const caller = cyclic(all, at + 18 + step + 17 * below(all.length / 17 - 2));
+          const called = cyclic(pods, below(10));
+          const seen = {
+            count: Math.ceil(10 ** (6 * Math.random())),
+            last_seen_ms: Date.now() - below(29 * 86_400_000),
+          };
+          return {
+            node: called.node,
+            total: { ...totalOf(cyclic(caller.pods, below(10)), called), ...seen },
+          };
+        }),
+      );
+      const byNode = Map.groupBy(calls, ({ node }) => node);
+      const reports = fleet.agents.map((agent) =>
+        agent.report((byNode.get(agent.node) ?? []).map(({ total }) => total)),
+      );
+      return whilePoliciesChange(fleet, Promise.all(reports));
+    }),
+
+  /** An administrator asks for the largest reports, one after the other. */
+  async reports(fleet) {
+    const { running } = fleet.server;
+    const file = `${running.dataDir}-policy.json`;
+    const rules = [{ from: [monitoring], ports: [9090] }];
+    const spec = { mode: 'Enforce', namespaceSelector: {}, podSelector: {}, rules };
+    const kind = { apiVersion: 'sigil.dev/v1alpha1', kind: 'ClusterMeshPolicy' };
+    writeFileSync(file, JSON.stringify({ ...kind, metadata: { name: 'baseline' }, spec }));
+    for (const [name, command] of Object.entries({
+      suggest: ['mesh', 'policy', 'suggest', '-namespace', 'team-0'],
+      check: ['mesh', 'policy', 'check', '-f', file],
+      status: ['mesh', 'status'],
+      connections: ['mesh', 'connections'],
+      console: ['show', 'traffic'],
+    }))
+      await fleet.measure(name, () => whilePoliciesChange(fleet, outputOf(fleet, command)));
+  },
+
+  /** The watch of one kind is answered with 429 for three seconds. */
+  async throttle(fleet) {
+    const { api } = fleet;
+    if (!(api instanceof SimulatedApi)) return;
+    await fleet.measure('throttle', async () => {
+      api.throttle('clusterfederatedtrustdomains', 3_000);
+      await sleep(500);
+      return untilEnforced(fleet, addPod(fleet));
+    });
+  },
+
+  /** The server's pod is replaced in good order. Fails if a pair of workloads is lost. */
+  async replace(fleet) {
+    const { api, server } = fleet;
+    const readPairs = async () => {
+      const lines = await outputOf(fleet, ['mesh', 'connections', '-workloads']);
+      return new Set(lines.match(/^\S+ -> \S+\/Deployment\/\S+/gm));
+    };
+    const before = await readPairs();
+    await fleet.measure('replace', async () => {
+      await server.replace();
+      return untilEnforced(fleet, addPod(fleet));
+    });
+    const lost = before.difference(await readPairs()).size;
+    const bytes = api instanceof SimulatedApi ? api.bytesOfSecret('sigil-state-traffic') : 0;
+    console.log(
+      `${before.size} pairs, ${lost} lost, ${Math.round(bytes / 1024)} KiB in the Secret`,
+    );
+    if (lost > 0) throw new Error('the replacement lost callers');
   },
 
   /** The server is killed and started, and one pod is created meanwhile. */
@@ -127,6 +221,22 @@ function changePolicy({ workloads, progress }: Fleet): Promise<number> {
   const spiffeID = `spiffe://other.test/${Date.now()}`;
   workloads.putPolicy(cyclic(workloads.all, 0), { spiffeID });
   return progress.expect(spiffeID);
+}
+
+/** Changes a policy twice a second until the work is done, and returns the longest delay. */
+async function whilePoliciesChange(fleet: Fleet, work: Promise<unknown>): Promise<number[]> {
+  const done = work.then(() => true);
+  done.catch(() => undefined);
+  const delays = [];
+  do delays.push(await changePolicy(fleet));
+  while (!(await Promise.race([done, sleep(500, false)])));
+  return [Math.max(...delays)];
+}
+
+async function outputOf({ server }: Fleet, command: readonly string[]): Promise<string> {
+  const { stdout, stderr } = await server.running.cli(...command);
+  if (stderr !== '') throw new Error(`${command.join(' ')}: ${stderr}`);
+  return stdout;
 }
 
 /** Also times one new pod in each second. */

@@ -18,7 +18,8 @@ import { digestOfPolicies } from '../../mesh/policy/digest.ts';
 import { idOf } from '../../testkit/mesh/mesh.ts';
 import { Connection } from './connection.ts';
 import type { TableProgress } from './table-progress.ts';
-import { cyclic, type Node } from './workloads.ts';
+import { cyclic, type Node, type Pod } from './workloads.ts';
+import type { ConnectionTotal } from '../../mesh/connections/connection-total.ts';
 
 /**
  * Loads a server as the agent of one node does: it attests, holds both watches, syncs entries and fetches the SVIDs of
@@ -26,8 +27,8 @@ import { cyclic, type Node } from './workloads.ts';
  */
 export class SimulatedAgent {
   isWatching = false;
-  readonly #node: Node;
-  readonly #port: number;
+  readonly node: Node;
+  readonly #ports: readonly number[];
   readonly #progress: TableProgress;
   readonly #signal = new AbortController().signal;
   readonly #syncAlarm = new Alarm(clock);
@@ -47,12 +48,17 @@ export class SimulatedAgent {
   #revisions: Map<string, unknown> | undefined;
   #attempt = new AbortController();
 
-  constructor(node: Node, port: number, progress: TableProgress) {
-    this.#node = node;
-    this.#port = port;
+  constructor(node: Node, ports: readonly number[], progress: TableProgress) {
+    this.node = node;
+    this.#ports = ports;
     this.#progress = progress;
-    this.#connection = new Connection(port, node.index, this.#context);
+    this.#connection = new Connection(this.#port, node.index, this.#context);
     node.onChange = () => this.#reporter.changed();
+  }
+
+  /** Like kube-proxy, it picks a server for each connection. */
+  get #port(): number {
+    return cyclic(this.#ports, Math.floor(Math.random() * this.#ports.length));
   }
 
   async attest(token: string): Promise<void> {
@@ -73,7 +79,7 @@ export class SimulatedAgent {
     ]);
     setTimeout(() => this.reconnect(), (1 - phase) * 180_000);
     for (const backoff = new Backoff({ initialMs: 200, maxMs: 2_000 }); ;) {
-      const connection = new Connection(this.#port, this.#node.index, this.#context);
+      const connection = new Connection(this.#port, this.node.index, this.#context);
       if (await connection.opens()) {
         backoff.reset();
         await this.#use(connection);
@@ -86,21 +92,32 @@ export class SimulatedAgent {
     this.#attempt.abort();
   }
 
-  /** Logs one connection from each caller to each pod of the node. */
-  logConnections(): void {
-    for (const { name, workload } of this.#node.pods)
-      for (const caller of workload.callers)
-        this.#counts.add({
-          pod: `${workload.namespace}/${name}`,
-          outcome: 'mtls',
-          address: cyclic(caller.pods, 0).address,
-          port: 8080,
-          own_id: idOf(workload.name, workload.namespace),
-          peer_id: idOf(caller.name, caller.namespace),
-          detail: 'TLSv1.3',
-          count: 1,
-          last_seen_ms: Date.now(),
-        });
+  /** Logs one connection to each pod of the node, from these replicas of each of its callers. */
+  logConnections(replicas: readonly number[]): void {
+    for (const total of this.totalsFrom(replicas)) this.#counts.add(total);
+  }
+
+  totalsFrom(replicas: readonly number[]): ConnectionTotal[] {
+    return [...this.node.pods].flatMap((pod) =>
+      pod.workload.callers.flatMap((caller) =>
+        replicas.map((at) => totalOf(cyclic(caller.pods, at), pod)),
+      ),
+    );
+  }
+
+  /** Reports totals as they are, and tries again as an agent does. */
+  async report(totals: readonly ConnectionTotal[]): Promise<void> {
+    for (let start = 0; start < totals.length;) {
+      const page = totals
+        .slice(start, start + 500)
+        .map((total) => ({ ...total, added: total.count }));
+      try {
+        await this.#connection.call(meshService.ReportConnections, { totals: page });
+        start += page.length;
+      } catch {
+        await sleep(5_000);
+      }
+    }
   }
 
   async #use(connection: Connection): Promise<void> {
@@ -117,7 +134,7 @@ export class SimulatedAgent {
       signal,
     );
     for (const backoff = new Backoff({ initialMs: 100, maxMs: 3_000 }); !signal.aborted;) {
-      const { request, onMessage } = this.#progress.startWatch(this.#node.index, () => {
+      const { request, onMessage } = this.#progress.startWatch(this.node.index, () => {
         if (!this.isWatching) this.#reporter.repeat();
         this.isWatching = true;
       });
@@ -151,7 +168,7 @@ export class SimulatedAgent {
 
   #readSidecars() {
     const { table } = this.#progress;
-    const sidecars = [...this.#node.pods].map(({ name, workload: { namespace, labels } }) => {
+    const sidecars = [...this.node.pods].map(({ name, workload: { namespace, labels } }) => {
       const policies = table.get(policyKey(namespace))?.enforced?.policies ?? [];
       return {
         pod: `${namespace}/${name}`,
@@ -162,6 +179,20 @@ export class SimulatedAgent {
     });
     return { sidecars, is_table_stale: table.get(staleKey) !== undefined };
   }
+}
+
+export function totalOf(caller: Pod, { name, workload }: Pod): ConnectionTotal {
+  return {
+    pod: `${workload.namespace}/${name}`,
+    outcome: 'mtls',
+    address: caller.address,
+    port: 8080,
+    own_id: idOf(workload.name, workload.namespace),
+    peer_id: idOf(caller.workload.name, caller.workload.namespace),
+    detail: 'TLSv1.3',
+    count: 1,
+    last_seen_ms: Date.now(),
+  };
 }
 
 const syncMs = 20_000;

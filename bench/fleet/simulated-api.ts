@@ -16,11 +16,12 @@ class Collection {
   readonly watches = new Set<ServerResponse>();
   events: { readonly type: string; readonly object: Stored }[] = [];
   oldestVersion = 0;
-  /** The list whose pages the server is reading. */
-  listing = { items: [] as Stored[], version: 0 };
+  throttledUntilMs = 0;
+  /** The lists whose pages a server is reading, by their versions. */
+  readonly listings = new Map<number, Stored[]>();
 }
 
-/** Serves lists, watches, status patches and token reviews to one server, with far less CPU than a real API server needs. */
+/** Serves lists, watches, status patches, Secrets and token reviews, with far less CPU than a real API server needs. */
 export class SimulatedApi implements ClusterApi {
   access = { port: 0, caPem: '', token: 'unchecked' };
   readonly #collections = new Map(
@@ -31,6 +32,8 @@ export class SimulatedApi implements ClusterApi {
   readonly #lists = new EventEmitter();
   #version = 1;
   #writes = 0;
+  /** The values of the state Secrets. */
+  readonly #secrets = new Map<string, Record<string, unknown>>();
 
   static async start(): Promise<SimulatedApi> {
     const [api, pki, port] = [new SimulatedApi(), await createKubePki(), await freePort()];
@@ -81,6 +84,29 @@ export class SimulatedApi implements ClusterApi {
     return () => ended;
   }
 
+  /** Ends the watches of a kind, and answers new ones with 429 for a while. */
+  throttle(plural: string, ms: number): void {
+    const collection = this.#collection(plural);
+    collection.throttledUntilMs = Date.now() + ms;
+    for (const watch of collection.watches) watch.end();
+    collection.watches.clear();
+  }
+
+  bytesOfSecret(name: string): number {
+    const values = Object.values(this.#secrets.get(name) ?? {});
+    return values.reduce(
+      (sum: number, value) => sum + Buffer.byteLength(String(value), 'base64'),
+      0,
+    );
+  }
+
+  #patchSecret(name: string, patch: unknown): string {
+    const merged = Object.entries({ ...this.#secrets.get(name), ...(patch as object) });
+    const data = Object.fromEntries(merged.filter(([, value]) => value !== null));
+    this.#secrets.set(name, data);
+    return JSON.stringify({ metadata: { name, resourceVersion: '1' }, data });
+  }
+
   #collection(plural: string): Collection {
     const collection = this.#collections.get(plural);
     if (collection === undefined) throw new KubeApiError(404, 'not served');
@@ -94,6 +120,7 @@ export class SimulatedApi implements ClusterApi {
     const [plural = '', name] = path;
     const body = request.method === 'GET' ? undefined : ((await json(request)) as Draft);
     if (plural === 'tokenreviews') return response.end(JSON.stringify(reviewOf(body?.spec)));
+    if (plural === 'secrets') return response.end(this.#patchSecret(name ?? '', body?.['data']));
     if (body !== undefined) this.#writes++;
     if (request.method === 'POST') return response.end('{}');
     if (query.has('watch')) return this.#watch(this.#collection(plural), query, response);
@@ -106,21 +133,26 @@ export class SimulatedApi implements ClusterApi {
 
   #page(plural: string, query: URLSearchParams): Buffer {
     const collection = this.#collection(plural);
-    const from = Number(query.get('continue'));
+    const [version = this.#version, from = 0] = query.get('continue')?.split('-').map(Number) ?? [];
     if (from === 0) {
-      collection.listing = { items: [...collection.objects.values()], version: this.#version };
+      collection.listings.set(version, [...collection.objects.values()]);
       this.#lists.emit(`start ${plural}`);
     }
-    const { items, version } = collection.listing;
+    const items = collection.listings.get(version) ?? [];
     const to = from + Number(query.get('limit') ?? Infinity);
     if (to >= items.length) this.#lists.emit(`end ${plural}`);
-    const metadata = { resourceVersion: `${version}`, continue: to < items.length ? `${to}` : '' };
+    const metadata = {
+      resourceVersion: `${version}`,
+      continue: to < items.length ? `${version}-${to}` : '',
+    };
     const parts = items.slice(from, to).flatMap((object) => [',', ...partsOf(object)]);
     return join([`{"metadata":${JSON.stringify(metadata)},"items":[`, ...parts.slice(1), ']}']);
   }
 
   #watch(collection: Collection, query: URLSearchParams, response: ServerResponse): unknown {
     const { events, watches, oldestVersion } = collection;
+    if (Date.now() < collection.throttledUntilMs)
+      return response.writeHead(429, { 'retry-after': '1' }).end('Too many requests');
     const since = Number(query.get('resourceVersion'));
     if (since < oldestVersion)
       return response.end(JSON.stringify({ type: 'ERROR', object: { code: 410 } }));

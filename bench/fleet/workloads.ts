@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Labels } from '../../common/kube/kube-object.ts';
@@ -21,7 +22,7 @@ export interface Workload {
   callers: readonly Workload[];
 }
 
-interface Pod {
+export interface Pod {
   readonly name: string;
   readonly workload: Workload;
   readonly node: Node;
@@ -138,7 +139,8 @@ export class Workloads {
     const node = cyclic(this.nodes, this.#podCount);
     const host = 100 + (node.addressesUsed++ % 150);
     const address = `10.${128 + (node.index >> 8)}.${node.index & 255}.${host}`;
-    return { name: `${workload.name}-${revision}-${this.#podCount++}`, workload, node, address };
+    const suffix = `${randomName(workload.name, 10)}-${randomName(`${this.#podCount++}`, 6)}`;
+    return { name: `${workload.name}-${suffix}`, workload, node, address };
   }
 
   #putSlice({ namespace, name, pods }: Workload, first: number): void {
@@ -156,6 +158,13 @@ export function cyclic<T>(items: readonly T[], index: number): T {
   const item = items[index % items.length];
   if (item === undefined) throw new Error('the list is empty');
   return item;
+}
+
+/** Returns a part of a name as Kubernetes generates it, which does not compress. */
+export function randomName(seed: string, length: number): string {
+  return BigInt(`0x${hash('sha1', seed)}`)
+    .toString(27)
+    .slice(-length);
 }
 
 function objectOf(pod: Pod): Draft {
