@@ -17,7 +17,7 @@ import { buildPrograms, buildRelease } from '../built.ts';
 import { selectParts } from '../parts.ts';
 import { storeHistory } from './history.ts';
 import { createMeter, type RealAgent } from './meter.ts';
-import { LimitedServer, startRealAgent } from './programs.ts';
+import { LimitedServer, startRealAgent, type ServerSetup } from './programs.ts';
 import { startRealApi } from './real-api.ts';
 import { addPod, monitoring, scenarios, untilEnforced } from './scenarios.ts';
 import { SimulatedAgent } from './simulated-agent.ts';
@@ -53,7 +53,7 @@ const programs = flags.release === undefined ? buildPrograms() : buildRelease(fl
 const agentPrograms = flags['old-agents'] ? buildRelease('0.4.0') : programs;
 
 const postgres = storageName === 'postgres' ? await startPostgres() : undefined;
-const storage =
+const storage: ServerSetup['storage'] =
   storageName === 'postgres' ? { postgres: (await postgres?.emptySchema()) ?? '' } : storageName;
 
 await inWorkspace(async (workspace) => {

@@ -9,7 +9,7 @@ import { freePort } from '../../testkit/network/free-port.ts';
 import { cpuMs, residentMib } from '../process-use.ts';
 import type { ClusterApi } from './cluster-api.ts';
 
-interface ServerSetup {
+export interface ServerSetup {
   readonly name: string;
   readonly port: number;
   readonly limitMib: number;

@@ -31,7 +31,7 @@ export const querySpecSchema = z.object({
   windowMs: z.int().min(0).default(0),
   policies: z
     .string()
-    .max(512 * 1024, 'must be at most 512 KiB; check fewer at a time')
+    .max(512 * 1024, 'must be at most 512 KiB')
     .default('')
     .describe('MeshPolicy objects in JSON, one on each line.'),
 });

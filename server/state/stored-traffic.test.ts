@@ -32,8 +32,10 @@ function openDatabase(t: TestContext) {
     add: (facts: readonly Fact[], ageMs = 0) => storeFacts(storage, facts, ageMs),
     rows: () =>
       connection
-        .all('SELECT * FROM mesh_observations ORDER BY cluster, key')
-        .map(({ seq: _, data, ...row }) => ({
+        .all(
+          'SELECT cluster, key, count, first_ms, last_ms, data FROM mesh_observations ORDER BY cluster, key',
+        )
+        .map(({ data, ...row }) => ({
           ...row,
           key: String(row['key']),
           fact: JSON.parse(String(data)) as Fact,
@@ -127,7 +129,7 @@ test('60,000 pairs of 3,000 workloads survive a replacement, below the size at w
   const lastSeen = new Map(rows['key']?.map((key, at) => [key, Number(rows['last_ms']?.[at])]));
   const earlierByMs = updates.map(({ key, lastMs }) => lastMs - (lastSeen.get(key) ?? NaN));
   assert.ok(earlierByMs.every((ms) => ms >= 0 && ms < 60_000));
-  assert.match(String(rows['data']?.[0]), /"name":"team-\d+\/service-\w+-\*"/);
+  assert.match(rows['data']?.[0] as string, /"name":"team-\d+\/service-\w+-\*"/);
 });
 
 test('the rows of deleted namespaces and the reports of replaced nodes are left out, without a gap', async (t) => {

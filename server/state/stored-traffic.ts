@@ -4,6 +4,7 @@
 // The value holds every row of the namespaces that exist. If that takes too much space, mTLS
 // connections lose their details. Only if that is still too much are rows dropped.
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { SharedTexts } from '../../common/text/shared-texts.ts';
 import type { Connection } from '../datastore/sqlite/connection.ts';
 import { observationOf, type ObservationRow } from '../datastore/observation-store.ts';
 import { schemaVersion } from '../datastore/sqlite/migrations.ts';
@@ -166,8 +167,7 @@ function* readRows(
   connection: Connection,
   nowMs: number,
 ): Steps<{ rows: ReadRow[]; unread: number }> {
-  const texts = new Map<string, string>();
-  const share = (text: string) => texts.get(text) ?? (texts.set(text, text).get(text) as string);
+  const texts = new SharedTexts(maxSharedLength, maxSharedTexts);
   const rows: ReadRow[] = [];
   let unread = 0;
   for (const found of connection.all('SELECT DISTINCT cluster FROM mesh_observations')) {
@@ -183,15 +183,12 @@ function* readRows(
           return;
         rows.push({
           cluster,
-          row: rowOf(fact, stored, share),
+          row: rowOf(fact, stored, texts),
           kind: kindOf(fact),
           rank: rankOf(fact, ageMs),
         });
       });
-      if (rows.length > 1.25 * maxRows) {
-        unread += rows.sort(byRank).splice(maxRows).length;
-        texts.clear();
-      }
+      if (rows.length > 1.25 * maxRows) unread += rows.sort(byRank).splice(maxRows).length;
     }
   }
   return { rows, unread };
@@ -268,3 +265,5 @@ const maxDetailedRows = 50_000;
 const maxRows = 160_000;
 const maxHistoryRows = 2_000;
 const maxHistoryBytes = 128 * 1024;
+const maxSharedLength = 1_024;
+const maxSharedTexts = 50_000;

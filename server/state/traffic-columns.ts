@@ -1,5 +1,6 @@
 // The compact form of a cluster's observations in the traffic Secret. Each distinct text is stored
 // once, and each column is a list of its own, which compresses well. A row's key is computed again.
+import type { SharedTexts } from '../../common/text/shared-texts.ts';
 import type { Connection } from '../mesh/report/connection-log.ts';
 import { mapSteps, type Steps } from '../mesh/report/steps.ts';
 import { namespaceOf, type Fact } from '../mesh/observations/fact.ts';
@@ -25,11 +26,10 @@ export interface TrafficColumns {
   readonly columns: Readonly<Record<keyof TrafficRow, readonly number[]>>;
 }
 
-/** `share` returns one copy of equal texts. */
 export function rowOf(
   fact: Fact,
   seen: Pick<TrafficRow, 'count' | 'firstMs' | 'lastMs'>,
-  share: (text: string) => string,
+  texts: SharedTexts,
 ): TrafficRow {
   const { count, firstMs, lastMs } = seen;
   if (fact.kind !== 'connection')
@@ -45,14 +45,14 @@ export function rowOf(
     };
   const { from, to, ...rest } = fact;
   const textOf = (end: Connection['from']) =>
-    share(JSON.stringify(end.kind === 'pod' ? { ...end, name: undefined } : end));
+    texts.share(JSON.stringify(end.kind === 'pod' ? { ...end, name: undefined } : end));
   const podOf = ({ kind, name }: Connection['from']) => (kind === 'pod' ? name : '');
   return {
     from: textOf(from),
     to: textOf(to),
     fromName: podOf(from),
     toName: podOf(to),
-    rest: share(JSON.stringify(rest)),
+    rest: texts.share(JSON.stringify(rest)),
     count,
     firstMs,
     lastMs,

@@ -6,7 +6,6 @@ import {
 } from '../../../common/catalog/finding.ts';
 import { withRpcClient } from '../../../common/cli/rpc-client.ts';
 import { messageOf } from '../../../common/errors/spiffe-error.ts';
-import type { KubeObject } from '../../../common/kube/kube-object.ts';
 import { meshService } from '../../../common/rpc/services/server-mesh.ts';
 import type { ServerConfig } from '../../config.ts';
 import { clientFor } from '../../publication/config-map.ts';
@@ -39,12 +38,11 @@ export async function trafficFindings(
   const fix =
     'shorten mesh_observation_retention, or move to a volume or PostgreSQL; see docs/storage.md';
   try {
-    const secret = (await api.get(
-      `/api/v1/namespaces/${namespace}/secrets/${name}`,
-      signal,
-    )) as KubeObject;
-    const value = secret.data?.['traffic'];
-    if (typeof value !== 'string') return [];
+    const secret = (await api.get(`/api/v1/namespaces/${namespace}/secrets/${name}`, signal)) as {
+      readonly data?: { readonly traffic?: string };
+    };
+    const value = secret.data?.traffic;
+    if (value === undefined) return [];
     const { usedRatio, dropped } = trafficUse(Buffer.from(value, 'base64'));
     if (dropped > 0)
       return [

@@ -302,7 +302,10 @@ export class ObservationMirror {
 
   #take(key: string, row: Observation): void {
     if (!isValid(row) || this.#isOutdated(row)) return;
-    if (this.#isDeleted(ownerOf(row))) return this.#setAside(key, row, this.#position);
+    if (this.#isDeleted(ownerOf(row))) {
+      this.#setAside(key, row, this.#position);
+      return;
+    }
     if (row.kind === 'node') this.#firstNodeMs = Math.min(this.#firstNodeMs, row.firstMs);
     this.#rows.set(key, row);
     // Version 0.3 stored a row for each short-lived pod. Under today's key they count once.

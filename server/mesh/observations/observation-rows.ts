@@ -1,3 +1,4 @@
+import { SharedTexts } from '../../../common/text/shared-texts.ts';
 import { Groups } from '../../cluster/groups.ts';
 import { laneOf, namespaceOf, ownerOf, type Fact, type Observation } from './fact.ts';
 
@@ -9,8 +10,7 @@ export class ObservationRows {
   readonly #byOwner = new Groups<string>();
   /** The connections between two namespaces, by the one that did not report them. */
   readonly #byPeer = new Groups<string>();
-  /** Names and IDs recur in many rows, and each parsed row comes with copies of its own. */
-  readonly #texts = new Map<string, string>();
+  readonly #texts = new SharedTexts(maxSharedLength, maxSharedTexts);
 
   get size(): number {
     return this.#rows.size;
@@ -68,16 +68,14 @@ export class ObservationRows {
 
   #withSharedTexts(row: Observation): Observation {
     if (row.kind !== 'connection') return row;
-    if (this.#texts.size > maxSharedTexts) this.#texts.clear();
-    const shared = (text: string) =>
-      this.#texts.get(text) ?? (this.#texts.set(text, text).get(text) as string);
     const [from = row.from, to = row.to] = [row.from, row.to].map((end) => ({
       ...end,
-      workload: shared(end.workload),
-      spiffe_id: shared(end.spiffe_id),
+      workload: this.#texts.share(end.workload),
+      spiffe_id: this.#texts.share(end.spiffe_id),
     }));
     return { ...row, from, to };
   }
 }
 
-const maxSharedTexts = 20_000;
+const maxSharedLength = 1_024;
+const maxSharedTexts = 50_000;
