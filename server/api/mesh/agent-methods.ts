@@ -74,12 +74,14 @@ export function meshAgentMethods(
     }),
     serveUnary(meshService.ReportConnections, async ({ totals }, call) => {
       const { mesh, nodeUid } = meshAndNodeOf(call);
-      await reports.enter(totals.length);
-      call.signal.throwIfAborted();
-      await mesh.refresh();
+      const routine = await reports.run(totals.length, async () => {
+        call.signal.throwIfAborted();
+        await mesh.refresh();
+        return totals.flatMap((total, index) => (mesh.report(nodeUid, total) ? index : []));
+      });
       return {
         server_run: serverRun,
-        routine: totals.flatMap((total, index) => (mesh.report(nodeUid, total) ? index : [])),
+        routine,
         routine_delay_ms: Math.min(
           mesh.objects.pods.size * routineDelayMsPerPod,
           maxRoutineDelayMs,

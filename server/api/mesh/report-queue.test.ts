@@ -2,10 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReportQueue } from './report-queue.ts';
 
-test('ReportQueue refuses reports while 20,000 totals wait, and takes them again afterwards', async () => {
+test('ReportQueue refuses reports while 20,000 totals wait, and takes them again after failures', async () => {
   const queue = new ReportQueue();
-  const waiting = Array.from({ length: 40 }, () => queue.enter(500));
-  await assert.rejects(queue.enter(1), { code: 'RESOURCE_EXHAUSTED' });
-  await waiting[0];
-  await Promise.all([queue.enter(500), ...waiting]);
+  const outage = Promise.withResolvers<never>();
+  const waiting = Array.from({ length: 40 }, () => queue.run(500, () => outage.promise));
+  const failures = Promise.allSettled([outage.promise, ...waiting]);
+  const record = () => Promise.resolve('recorded');
+  await assert.rejects(queue.run(1, record), { code: 'RESOURCE_EXHAUSTED' });
+  outage.reject(new Error('down'));
+  await failures;
+  assert.equal(await queue.run(500, record), 'recorded');
 });

@@ -10,13 +10,17 @@ export class ReportQueue {
   #last: Promise<void> = Promise.resolve();
   #waitingTotals = 0;
 
-  /** Waits for a turn. Throws RESOURCE_EXHAUSTED if the queue is full; agents then try again. */
-  async enter(totals: number): Promise<void> {
+  /** Runs `record` in its turn. Throws RESOURCE_EXHAUSTED if the queue is full; agents then try again. */
+  async run<T>(totals: number, record: () => Promise<T>): Promise<T> {
     if (this.#waitingTotals >= maxWaitingTotals)
       throw new SpiffeError('RESOURCE_EXHAUSTED', 'too many connection reports are waiting');
     this.#waitingTotals += totals;
-    await (this.#last = this.#last.then(() => nextTurn()));
-    this.#waitingTotals -= totals;
+    try {
+      await (this.#last = this.#last.then(() => nextTurn()));
+      return await record();
+    } finally {
+      this.#waitingTotals -= totals;
+    }
   }
 }
 

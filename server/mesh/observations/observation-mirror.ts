@@ -156,6 +156,12 @@ export class ObservationMirror {
       if (lastMs < beforeMs) this.#forgotten.delete(name);
     for (const [name, untilMs] of this.#evictedUntilMs)
       if (untilMs < beforeMs) this.#evictedUntilMs.delete(name);
+    this.#firstNodeMs = this.#rows
+      .ownedBy('')
+      .reduce(
+        (first, [, row]) => (row.kind === 'node' ? Math.min(first, row.firstMs) : first),
+        Infinity,
+      );
     this.#keys.clear();
     return store.prune(cluster, beforeMs);
   }
