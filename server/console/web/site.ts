@@ -94,6 +94,12 @@ function findRefusal(
 }
 
 function noAnswer(error: unknown, viewer: Viewer | undefined): Sheet {
+  if (hasCode(error, 'RESOURCE_EXHAUSTED'))
+    return {
+      title: 'No answer',
+      verdict: verdict('warn', 'This page is too much for the server', sentence(messageOf(error))),
+      sections: [],
+    };
   const reason =
     'Without the server, running workloads go on until their X509-SVIDs end. Each agent knows when that is.';
   const cause = hasCode(error, 'UNIMPLEMENTED')
