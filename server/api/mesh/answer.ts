@@ -18,7 +18,7 @@ export function answer<T>(
 }
 
 /** Says how to ask for less. */
-export function adviceFor(method: keyof typeof advice, namespace: string): string {
+function adviceFor(method: keyof typeof advice, namespace: string): string {
   const isWide = namespace === '' && /^(List|Get)/.test(method);
   return isWide ? 'ask for one namespace at a time' : advice[method];
 }

@@ -18,6 +18,24 @@ import {
 
 export type ObjectsView = Omit<MeshObjects, 'set' | 'setIds' | 'stale'>;
 
+/** The objects as a report reads them. For a team, they are only a part of the cluster. */
+export interface ReportObjects extends Pick<
+  MeshObjects,
+  | 'hasLegacySidecars'
+  | 'supportsLegacySidecars'
+  | 'idsOf'
+  | 'podsOf'
+  | 'podsMatching'
+  | 'servicesOf'
+  | 'findOwner'
+> {
+  readonly namespaces: ReadonlyMap<string, MeshNamespace>;
+  readonly pods: ReadonlyMap<string, Pod>;
+  readonly podsByNamespace: Pick<Groups<Pod>, 'of'>;
+  readonly services: ReadonlyMap<string, Service>;
+  readonly servicesByNamespace: Pick<Groups<Service>, 'of'>;
+}
+
 /** The namespaces, pods and Services of a cluster, indexed to find the table rows that a change affects. */
 export class MeshObjects {
   readonly namespaces = new Map<string, MeshNamespace>();

@@ -1,6 +1,6 @@
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
 import type { Pod } from './facts.ts';
-import type { ReportObjects } from '../report/report-input.ts';
+import type { ReportObjects } from './mesh-objects.ts';
 
 /** A service without which the server cannot start. */
 export interface ServerDependency {

@@ -1,5 +1,5 @@
 import type { Pod } from '../model/facts.ts';
-import type { ReportObjects } from '../report/report-input.ts';
+import type { ReportObjects } from '../model/mesh-objects.ts';
 import { everyNode, stableName } from './fact.ts';
 import type { ObservationsView } from './observation-mirror.ts';
 import { heartbeatMs } from './recorder.ts';

@@ -16,7 +16,6 @@ import {
 } from './fact.ts';
 import { mergeSightings } from './merge-sightings.ts';
 import { ObservationRows } from './observation-rows.ts';
-import { RowQuota } from './row-quota.ts';
 import { findRepeatedRuns } from './runs.ts';
 
 interface MirrorOptions {
@@ -62,9 +61,6 @@ export class ObservationMirror {
   readonly #written = new Map<string, Pending>();
   /** By deleted namespace: a position before its rows, and when one was last seen. */
   readonly #forgotten = new Map<string, { readonly position: number; readonly lastMs: number }>();
-  /** By namespace: the last time of a row for which there was no memory. */
-  readonly #evictedUntilMs = new Map<string, number>();
-  readonly #quota = new RowQuota();
   /** By kind and subject: the keys that `find` has hashed. A status looks up the rows of a node for each of its pods. */
   readonly #keys = new Map<string, Map<string, string>>();
   #position = 0;
@@ -100,7 +96,7 @@ export class ObservationMirror {
   /** Returns the time up to which rows of a namespace were dropped for lack of space. */
   lostUntilMs(namespace: string): number {
     const inSecret = this.find('gap', droppedRows)?.lastMs ?? -Infinity;
-    return Math.max(inSecret, this.#evictedUntilMs.get(namespace) ?? -Infinity);
+    return Math.max(inSecret, this.#rows.evictedUntilMs(namespace));
   }
 
   /** Returns the time since which the servers have recorded a namespace, and still have the rows. */
@@ -114,7 +110,7 @@ export class ObservationMirror {
     const key = keyOf(fact.kind, subjectOf(fact));
     const [known, next] = [this.#findLatest(key), { fact, lastMs: atMs }];
     const merged = known ? mergeSightings(known, next, atMs - this.#options.retentionMs) : next;
-    if (!this.#quota.admit(key, merged.fact)) return false;
+    if (!this.#rows.quota.admit(key, merged.fact)) return false;
     this.#queue({ key, added, minCount, firstMs: atMs, ...merged });
     return true;
   }
@@ -149,13 +145,12 @@ export class ObservationMirror {
           ([key, row]) =>
             (row.lastMs < beforeMs || this.#isOutdated(row)) && !this.#pending.has(key),
         );
-      for (const [key, row] of [...expired]) this.#forget(key, row);
+      for (const [key, row] of [...expired]) this.#rows.delete(key, row);
       await this.#deleteRepeatedRuns(owner);
     }
     for (const [name, { lastMs }] of this.#forgotten)
       if (lastMs < beforeMs) this.#forgotten.delete(name);
-    for (const [name, untilMs] of this.#evictedUntilMs)
-      if (untilMs < beforeMs) this.#evictedUntilMs.delete(name);
+    this.#rows.forgetEvictions(beforeMs);
     this.#firstNodeMs = this.#rows
       .ownedBy('')
       .reduce(
@@ -183,7 +178,7 @@ export class ObservationMirror {
       await store.delete(cluster, page, beforeMs);
       for (const key of page) {
         const row = this.#rows.get(key);
-        if (row !== undefined && row.lastMs < beforeMs) this.#forget(key, row);
+        if (row !== undefined && row.lastMs < beforeMs) this.#rows.delete(key, row);
       }
       await nextTurn();
     }
@@ -225,25 +220,7 @@ export class ObservationMirror {
       position: Math.min(known.position, position),
       lastMs: Math.max(known.lastMs, row.lastMs),
     });
-    if (this.#rows.get(key) !== undefined || this.#written.has(key)) this.#forget(key, row);
-  }
-
-  #forget(key: string, row: Observation): void {
-    this.#rows.delete(key);
-    this.#quota.release(keyOf(row.kind, subjectOf(row)), row);
-  }
-
-  #evictOldest(): void {
-    while (this.#quota.isOverdrawn) {
-      const owners = this.#rows.owners().filter((name) => name !== '');
-      const [largest] = owners.sort((a, b) => this.#quota.usedBy(b) - this.#quota.usedBy(a));
-      if (largest === undefined) return;
-      for (const [key, row] of [...this.#rows.ownedBy(largest).take(pageSize / 10)]) {
-        this.#forget(key, row);
-        const untilMs = Math.max(row.lastMs, this.#evictedUntilMs.get(largest) ?? -Infinity);
-        this.#evictedUntilMs.set(largest, untilMs);
-      }
-    }
+    if (this.#rows.get(key) !== undefined || this.#written.has(key)) this.#rows.delete(key, row);
   }
 
   #findLatest(key: string): Pick<Pending, 'fact' | 'lastMs'> | undefined {
@@ -300,7 +277,7 @@ export class ObservationMirror {
         this.#take(key, Object.assign(JSON.parse(data) as Fact, seen));
         this.#position = position;
       }
-      this.#evictOldest();
+      this.#rows.evictExcess();
       isMore = rows.length === pageSize;
       if (isMore) await nextTurn();
     }
@@ -314,10 +291,6 @@ export class ObservationMirror {
     }
     if (row.kind === 'node') this.#firstNodeMs = Math.min(this.#firstNodeMs, row.firstMs);
     this.#rows.set(key, row);
-    // Version 0.3 stored a row for each short-lived pod. Under today's key they count once.
-    const todaysKey = keyOf(row.kind, subjectOf(row));
-    // Passing `key` where it is equal saves a copy of that string.
-    this.#quota.add(todaysKey === key ? key : todaysKey, row);
   }
 }
 

@@ -1,9 +1,22 @@
 import { SharedTexts } from '../../../common/text/shared-texts.ts';
 import { Groups } from '../../cluster/groups.ts';
-import { laneOf, namespaceOf, ownerOf, type Fact, type Observation } from './fact.ts';
+import {
+  keyOf,
+  laneOf,
+  namespaceOf,
+  ownerOf,
+  subjectOf,
+  type Fact,
+  type Observation,
+} from './fact.ts';
+import { RowQuota } from './row-quota.ts';
 
-/** The observations that a server holds in memory, by their keys in the database. */
+/** The observations that a server holds in memory, by their keys in the database, within a limit. */
 export class ObservationRows {
+  /** Each row that is held is charged here. */
+  readonly quota = new RowQuota();
+  /** By namespace: the last time of a row for which there was no memory. */
+  readonly #evictedUntilMs = new Map<string, number>();
   readonly #rows = new Map<string, Observation>();
   readonly #byLane = new Groups<string>();
   /** By the reporting namespace, in the order of their last writes. */
@@ -45,12 +58,37 @@ export class ObservationRows {
     if (before !== undefined) this.#index('delete', key, before);
     this.#rows.set(key, this.#withSharedTexts(row));
     this.#index('add', key, row);
+    this.quota.add(quotaKeyOf(key, row), row);
   }
 
-  delete(key: string): void {
-    const row = this.#rows.get(key);
-    if (row !== undefined) this.#index('delete', key, row);
+  /** Also releases what was charged for a row that is not held yet. */
+  delete(key: string, row: Observation): void {
+    const held = this.#rows.get(key);
+    if (held !== undefined) this.#index('delete', key, held);
     this.#rows.delete(key);
+    this.quota.release(quotaKeyOf(key, row), row);
+  }
+
+  /** While the rows are too many, deletes the oldest of the largest namespace. */
+  evictExcess(): void {
+    while (this.quota.isOverdrawn) {
+      const owners = this.owners().filter((name) => name !== '');
+      const [largest] = owners.sort((a, b) => this.quota.usedBy(b) - this.quota.usedBy(a));
+      if (largest === undefined) return;
+      for (const [key, row] of [...this.ownedBy(largest).take(rowsPerEviction)]) {
+        this.delete(key, row);
+        this.#evictedUntilMs.set(largest, Math.max(row.lastMs, this.evictedUntilMs(largest)));
+      }
+    }
+  }
+
+  evictedUntilMs(namespace: string): number {
+    return this.#evictedUntilMs.get(namespace) ?? -Infinity;
+  }
+
+  forgetEvictions(beforeMs: number): void {
+    for (const [namespace, untilMs] of this.#evictedUntilMs)
+      if (untilMs < beforeMs) this.#evictedUntilMs.delete(namespace);
   }
 
   #rowsOf(keys: readonly string[]): Observation[] {
@@ -77,5 +115,13 @@ export class ObservationRows {
   }
 }
 
+/** Version 0.3 stored a row for each short-lived pod. Under today's key they count once. */
+function quotaKeyOf(key: string, fact: Fact): string {
+  const todaysKey = keyOf(fact.kind, subjectOf(fact));
+  // Returning `key` where it is equal saves a copy of that string.
+  return todaysKey === key ? key : todaysKey;
+}
+
+const rowsPerEviction = 100;
 const maxSharedLength = 1_024;
 const maxSharedTexts = 50_000;

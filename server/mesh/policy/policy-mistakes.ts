@@ -1,7 +1,7 @@
 import { isInAny, spansOf } from '../../../mesh/policy/decision.ts';
 import { meshLabel } from '../../../mesh/webhook/pod-spec.ts';
 import type { Pod, Service } from '../model/facts.ts';
-import type { ReportObjects } from '../report/report-input.ts';
+import type { ReportObjects } from '../model/mesh-objects.ts';
 import { policyName } from './policy-set.ts';
 import type { Policy } from './resolve-policy.ts';
 import { selecting } from './selecting.ts';

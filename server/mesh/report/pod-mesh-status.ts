@@ -6,7 +6,7 @@ import {
   type PortRange,
 } from '../../../mesh/sidecar/sidecar.ts';
 import type { Pod } from '../model/facts.ts';
-import type { ReportObjects } from './report-input.ts';
+import type { ReportObjects } from '../model/mesh-objects.ts';
 import { findMode, isSystemNamespace, meshLabel } from '../../../mesh/webhook/pod-spec.ts';
 import { webhookName } from '../../../mesh/webhook/trust.ts';
 import type { Policy } from '../policy/resolve-policy.ts';

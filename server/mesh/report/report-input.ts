@@ -2,10 +2,8 @@ import type { Clock } from '../../../common/clock/clock.ts';
 import type { KubeClient } from '../../../common/kube/kube-client.ts';
 import type { Table } from '../../../mesh/destinations/table.ts';
 import type { ManifestFolders } from '../../cluster/manifest-folders.ts';
-import type { Groups } from '../../cluster/groups.ts';
-import type { MeshNamespace, Pod, Service } from '../model/facts.ts';
 import type { Federation } from '../model/federation.ts';
-import type { MeshObjects } from '../model/mesh-objects.ts';
+import type { ReportObjects } from '../model/mesh-objects.ts';
 import type { ServerDependency } from '../model/server-dependencies.ts';
 import type { TableBuilder } from '../model/table-builder.ts';
 import type { createKernelLosses } from '../nodes/kernel-losses.ts';
@@ -53,21 +51,4 @@ export interface ReportInput extends Federation {
   isServed(node: string): boolean;
   /** Brings the table up to date. Throws UNAVAILABLE while a part of the cluster is not known. */
   refresh(): Promise<void>;
-}
-
-export interface ReportObjects extends Pick<
-  MeshObjects,
-  | 'hasLegacySidecars'
-  | 'supportsLegacySidecars'
-  | 'idsOf'
-  | 'podsOf'
-  | 'podsMatching'
-  | 'servicesOf'
-  | 'findOwner'
-> {
-  readonly namespaces: ReadonlyMap<string, MeshNamespace>;
-  readonly pods: ReadonlyMap<string, Pod>;
-  readonly podsByNamespace: Pick<Groups<Pod>, 'of'>;
-  readonly services: ReadonlyMap<string, Service>;
-  readonly servicesByNamespace: Pick<Groups<Service>, 'of'>;
 }

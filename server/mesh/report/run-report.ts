@@ -8,7 +8,7 @@ import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
 import type { Logger } from '../../../common/log/logger.ts';
 import type { Steps } from './steps.ts';
 
-export interface ReportRequest {
+interface ReportRequest {
   /** The RPC method or the console's page. */
   readonly method: string;
   /** Empty for a report about all. */

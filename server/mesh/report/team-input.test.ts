@@ -104,21 +104,15 @@ for (const allowsWeb of [true, false])
               outcome: pick(['mtls', 'denied', 'port_closed']),
             }),
           ),
-        () =>
-          report(
-            webToOrders({
-              ...{
-                pod: `${pick(['bank/api', ...hidden])}-1`,
-                outcome: 'sent_plain',
-                own_id: '',
-                peer_id: '',
-              },
-              ...pick([
-                { address: '192.168.5.5', port: 30_015 },
-                { address: '10.96.0.77', port: 80 },
-              ]),
-            }),
-          ),
+        ...[
+          { address: '192.168.5.5', port: 30_015 },
+          { address: '10.96.0.77', port: 80 },
+        ].map((to) => () => {
+          const pod = `${pick(['bank/api', pick(hidden)])}-1`;
+          return report(
+            webToOrders({ pod, outcome: 'sent_plain', own_id: '', peer_id: '', ...to }),
+          );
+        }),
       ];
 
       const expected = await answersOf(shop, t.signal);
@@ -126,7 +120,8 @@ for (const allowsWeb of [true, false])
         expected.join(),
         allowsWeb ? /by a policy of namespace bank/ : /no policy of namespace bank/,
       );
-      for (let step = 0; step < 40; step++) {
+      for (let step = 0; step < 32; step++) {
+        await changes[step % changes.length]?.();
         await pick(changes)();
         await after();
         assert.deepEqual(await answersOf(shop, t.signal), expected, `step ${step}`);

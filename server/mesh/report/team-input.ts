@@ -18,7 +18,8 @@ import { namespaceOf, stableName, type Fact, type Observation } from '../observa
 import type { ObservationsView } from '../observations/observation-mirror.ts';
 import type { Policy } from '../policy/resolve-policy.ts';
 import type { Connection } from './connection-log.ts';
-import type { ReportInput, ReportObjects } from './report-input.ts';
+import type { ReportInput } from './report-input.ts';
+import type { ReportObjects } from '../model/mesh-objects.ts';
 import { mapSteps, type Steps } from './steps.ts';
 
 type Call = Pick<Connection, 'from' | 'to'>;
