@@ -12,6 +12,7 @@ import { meshService } from '../../common/rpc/services/server-mesh.ts';
 import { serverWatchService } from '../../common/rpc/services/server-watch.ts';
 import { createCsr } from '../../common/x509/csr.ts';
 import { certificatesToPem } from '../../common/x509/pem.ts';
+import type { ConnectionTotal } from '../../mesh/connections/connection-total.ts';
 import { policyKey, staleKey } from '../../mesh/destinations/table.ts';
 import { selectPolicies } from '../../mesh/policy/decision.ts';
 import { digestOfPolicies } from '../../mesh/policy/digest.ts';
@@ -19,7 +20,6 @@ import { idOf } from '../../testkit/mesh/mesh.ts';
 import { Connection } from './connection.ts';
 import type { TableProgress } from './table-progress.ts';
 import { cyclic, type Node, type Pod } from './workloads.ts';
-import type { ConnectionTotal } from '../../mesh/connections/connection-total.ts';
 
 /**
  * Loads a server as the agent of one node does: it attests, holds both watches, syncs entries and fetches the SVIDs of

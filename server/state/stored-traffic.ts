@@ -5,8 +5,8 @@
 // connections lose their details. Only if that is still too much are rows dropped.
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { SharedTexts } from '../../common/text/shared-texts.ts';
-import type { Connection } from '../datastore/sqlite/connection.ts';
 import { observationOf, type ObservationRow } from '../datastore/observation-store.ts';
+import type { Connection } from '../datastore/sqlite/connection.ts';
 import { schemaVersion } from '../datastore/sqlite/migrations.ts';
 import { readColumns, type Tables } from '../datastore/sqlite/table-rows.ts';
 import {

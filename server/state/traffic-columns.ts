@@ -1,9 +1,9 @@
 // The compact form of a cluster's observations in the traffic Secret. Each distinct text is stored
 // once, and each column is a list of its own, which compresses well. A row's key is computed again.
 import type { SharedTexts } from '../../common/text/shared-texts.ts';
+import { namespaceOf, type Fact } from '../mesh/observations/fact.ts';
 import type { Connection } from '../mesh/report/connection-log.ts';
 import { mapSteps, type Steps } from '../mesh/report/steps.ts';
-import { namespaceOf, type Fact } from '../mesh/observations/fact.ts';
 
 /** An observation, with its parts as JSON. One that is no connection has only `rest`. */
 export interface TrafficRow {

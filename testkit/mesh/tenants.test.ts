@@ -11,6 +11,7 @@ import { selectPolicies } from '../../mesh/policy/decision.ts';
 import { digestOfPolicies } from '../../mesh/policy/digest.ts';
 import { meshPoliciesPath } from '../../mesh/policy/resource.ts';
 import { grantsOf } from '../../mesh/policy/grants.ts';
+import { inTurns } from '../../server/mesh/report/steps.ts';
 import { withCliFixture, type CliFixture } from '../cli-fixture.ts';
 import { hostileActions, logEntry, type Tenant } from './hostile-namespace.ts';
 import { deploymentPod } from './mesh-reports.ts';
@@ -23,7 +24,6 @@ import { meshPolicyMethods } from '../../server/api/mesh/policy-methods.ts';
 import { pagesOf } from '../../server/api/pages-of.ts';
 import { meshCommands } from '../../server/cli/mesh/mesh-commands.ts';
 import { knownConnections } from '../../server/mesh/observations/connections.ts';
-import { inTurns } from '../../server/mesh/report/steps.ts';
 
 const apps = ['web', 'orders', 'db'];
 

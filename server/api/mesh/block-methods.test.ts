@@ -6,11 +6,23 @@ import { meshService } from '../../../common/rpc/services/server-mesh.ts';
 import { svidService } from '../../../common/rpc/services/svid.ts';
 import { createCsr } from '../../../common/x509/csr.ts';
 import { generateKeyPair } from '../../../common/x509/keys.ts';
+import { withReportingShop } from '../../../testkit/mesh/mesh-reports.ts';
+import { idOf } from '../../../testkit/mesh/mesh.ts';
 import { attestWithToken, startTestServer } from '../../../testkit/server/running-server.ts';
 
 const options = { timeoutMs: 20_000 };
 const id = { trust_domain: 'zeta.test', path: '/web' };
 const request = { spiffe_id: 'spiffe://zeta.test/web' };
+
+test('mesh block stores the block and says so, although its report exceeds the budget', (t) =>
+  withReportingShop(t, async ({ run, mesh, clock }) => {
+    const nowMs = clock.monotonic();
+    const { mock } = t.mock.method(mesh.sidecars, 'findMissingBlocks', () => undefined);
+    t.mock.method(clock, 'monotonic', () => nowMs + 30_000 * mock.callCount());
+    const { out, err } = await run(`mesh block $SOCKET -spiffeID ${idOf('gone')}`);
+    assert.match(out + err, /Blocked[^]*takes over 20 s; the change is stored all the same/);
+    assert.ok(mesh.callers.blocked.has(idOf('gone')));
+  }));
 
 test('a block stops all signing for an identity and its rights as an administrator, outlasts a restart, and can be lifted', async (t) => {
   const server = await startTestServer(t);

@@ -1,5 +1,6 @@
 import type { Clock } from '../../../common/clock/clock.ts';
-import { messageOf, SpiffeError } from '../../../common/errors/spiffe-error.ts';
+import { hasCode, messageOf, SpiffeError } from '../../../common/errors/spiffe-error.ts';
+import type { Logger } from '../../../common/log/logger.ts';
 import type { Call, ServedMethod } from '../../../common/rpc/contract.ts';
 import { serveUnary } from '../../../common/rpc/serve.ts';
 import { meshService } from '../../../common/rpc/services/server-mesh.ts';
@@ -11,7 +12,6 @@ import type { EntryIndex } from '../../cache/entry-index.ts';
 import type { Block, BlockStore } from '../../datastore/block-store.ts';
 import type { MeshView } from '../../mesh/mesh-view.ts';
 import { blockReport } from '../../mesh/policy/block-report.ts';
-import type { Logger } from '../../../common/log/logger.ts';
 import { runReport } from '../../mesh/report/run-report.ts';
 
 interface BlockOptions {
@@ -32,18 +32,13 @@ interface BlockOptions {
 
 /** Serves the methods that block and unblock a SPIFFE ID. They need only the database, so they work while a cluster is unreachable. */
 export function meshBlockMethods(options: BlockOptions): readonly ServedMethod[] {
-  const { meshes, store, blocks, follower, audit, clock } = options;
+  const { store, blocks, follower, audit, clock } = options;
   const report = async (id: SpiffeId, changed: boolean, waitMs: number, call: Call) => {
     audit.add(call, { spiffe_id: id, count: Number(changed) });
     await follower.catchUp();
     const endMs = clock.monotonic() + Math.min(waitMs, maxWaitMs);
-    const request = {
-      method: 'BlockIdentity',
-      namespace: '',
-      advice: 'the change is stored all the same',
-    };
     for (;;) {
-      const { isPending, ...found } = await runReport(options, request, blockReport(meshes, id));
+      const { isPending, ...found } = await reportOrNote(options, id);
       // A caller that has left still gets a success in the audit log, because the change is stored.
       if (!isPending || clock.monotonic() >= endMs || call.signal.aborted)
         return { changed, ...found };
@@ -77,6 +72,22 @@ export function meshBlockMethods(options: BlockOptions): readonly ServedMethod[]
       return { ...(await report(id, changed, request.wait_ms, call)), plaintext: [], holders: [] };
     }),
   ];
+}
+
+/** The change is stored already, so a report that exceeds its budget must not fail the call. */
+function reportOrNote(options: BlockOptions, id: SpiffeId) {
+  const request = {
+    method: 'BlockIdentity',
+    namespace: '',
+    advice: 'the change is stored all the same',
+  };
+  return runReport(options, request, blockReport(options.meshes, id)).catch((error: unknown) => {
+    if (!hasCode(error, 'RESOURCE_EXHAUSTED')) throw error;
+    const unreached = [
+      { cluster: '', pod: '', message: `pods may be missing here: ${error.message}` },
+    ];
+    return { isPending: false, acknowledged: 0, unreached, plaintext: [], holders: [] };
+  });
 }
 
 /** The lifetimes are stored, because the entries that set them may be deleted next. */

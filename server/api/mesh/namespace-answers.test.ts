@@ -158,16 +158,18 @@ test("connections lacks another namespace's call to some host at the number of t
     assert.doesNotMatch(await ask({ method: 'ListConnections' }), /30015/);
   }));
 
-test('check ends a computation that would block the server', (t) =>
+test('check ends a computation that would block the server, and the next one works', (t) =>
   withReportingShop(t, async ({ mesh }) => {
-    t.mock.method(mesh.builder, 'switchedRoutes', () => {
+    const { mock } = t.mock.method(mesh.builder, 'switchedRoutes', () => {
       for (;;);
     });
     const spec = querySpecSchema.parse(draft([{ serviceAccount: 'web' }]));
     await assert.rejects(
       answerNamespace(mesh, 'shop', spec, t.signal),
-      /held the server for 1 s; choose a shorter time/,
+      /held the server for 5 s; choose a shorter time/,
     );
+    mock.restore();
+    assert.ok(await answerNamespace(mesh, 'shop', spec, t.signal));
   }));
 
 test('explain names the block of a called identity of another namespace', (t) =>

@@ -6,6 +6,7 @@ import type { MeshView } from '../../mesh/mesh-view.ts';
 import type { Pod, Service } from '../../mesh/model/facts.ts';
 import { knownConnections, workloadConnections } from '../../mesh/observations/connections.ts';
 import { isReporting } from '../../mesh/observations/coverage.ts';
+import { namespaceOf } from '../../mesh/observations/fact.ts';
 import { blockHint, blocksAround } from '../../mesh/policy/blocks.ts';
 import { explainWithPolicies } from '../../mesh/policy/explain-policies.ts';
 import { judgeConnection } from '../../mesh/policy/verdict.ts';
@@ -13,13 +14,12 @@ import type { Connection } from '../../mesh/report/connection-log.ts';
 import { checkNamespace } from '../../mesh/report/namespace-check.ts';
 import { dependencyFindings } from '../../mesh/report/namespace-findings.ts';
 import { podMessages } from '../../mesh/report/pod-messages.ts';
-import { seenBetween } from '../../mesh/report/seen-between.ts';
-import { pagesOf } from '../pages-of.ts';
-import { checkNamespaceExists, chooseMesh, isUnknownNamespace, meshNamed } from './choose-mesh.ts';
-import { answer } from './answer.ts';
-import { namespaceOf } from '../../mesh/observations/fact.ts';
 import type { ReportInput } from '../../mesh/report/report-input.ts';
+import { seenBetween } from '../../mesh/report/seen-between.ts';
 import { mapSteps, type Steps } from '../../mesh/report/steps.ts';
+import { pagesOf } from '../pages-of.ts';
+import { answer } from './answer.ts';
+import { checkNamespaceExists, chooseMesh, isUnknownNamespace, meshNamed } from './choose-mesh.ts';
 
 /** Serves the operator methods of `sigil.server.v1.Mesh`. */
 export function meshOperatorMethods(meshes: readonly MeshView[]): readonly ServedMethod[] {

@@ -9,10 +9,10 @@ import { namespaceGaps, watchedSinceMs, type Gap } from '../../mesh/observations
 import { checkDrafts } from '../../mesh/policy/check-drafts.ts';
 import { enforcementReport } from '../../mesh/policy/enforcement-report.ts';
 import { suggestPolicies, type SuggestOptions } from '../../mesh/policy/suggest.ts';
-import { checkNamespaceExists, chooseMesh, meshNamed } from './choose-mesh.ts';
-import { answer } from './answer.ts';
 import type { ReportInput } from '../../mesh/report/report-input.ts';
 import { mapSteps, type Steps } from '../../mesh/report/steps.ts';
+import { answer } from './answer.ts';
+import { checkNamespaceExists, chooseMesh, meshNamed } from './choose-mesh.ts';
 
 /**
  * Serves the methods of `sigil.server.v1.Mesh` that suggest and check policies. They read the

@@ -1,5 +1,7 @@
 // Builds the content of each console page from a survey, without I/O. Every page goes through `answerJson`, which
 // restricts the survey to what the viewer may see and hides join tokens.
+import { runReport } from '../../mesh/report/run-report.ts';
+import type { Steps } from '../../mesh/report/steps.ts';
 import { hideTokens } from '../hide-tokens.ts';
 import { pageNames, pathOf, type PageName } from '../pages.ts';
 import type { Answer, Link, Sheet, Viewer } from '../sheet.ts';
@@ -17,8 +19,6 @@ import { policies } from './policies.ts';
 import { foundResources, resource, resources } from './resources.ts';
 import { call, namespace, traffic } from './traffic.ts';
 import { foundWorkloads, workload, workloads } from './workloads.ts';
-import type { Steps } from '../../mesh/report/steps.ts';
-import { runReport } from '../../mesh/report/run-report.ts';
 
 /** A page that may take long is computed in steps. */
 type Page = (survey: Survey, pageQuery: PageQuery) => Sheet | undefined | Steps<Sheet | undefined>;

@@ -2,13 +2,13 @@ import type { MeshView } from '../../mesh/mesh-view.ts';
 import type { Policy } from '../../mesh/policy/resolve-policy.ts';
 import { statusIn, type PolicyStatus } from '../../mesh/policy/policy-status.ts';
 import { flowText } from '../../mesh/policy/policy-text.ts';
+import type { Steps } from '../../mesh/report/steps.ts';
 import type { Cell, Sheet, Verdict } from '../sheet.ts';
 import { assessEnforce } from '../survey/enforce.ts';
 import type { Survey } from '../survey/survey.ts';
 import { badge, identityLink, lines, sentence, shell, verdict } from '../wording.ts';
 import type { PageQuery } from './page-query.ts';
 import { callList } from './lists.ts';
-import type { Steps } from '../../mesh/report/steps.ts';
 
 export function* policies(survey: Survey, pageQuery: PageQuery): Steps<Sheet> {
   const namespaces = pageQuery

@@ -1,6 +1,7 @@
 import { explainWithPolicies } from '../../mesh/policy/explain-policies.ts';
 import { accessOf } from '../../mesh/policy/verdict.ts';
 import { namespaceFindings } from '../../mesh/report/namespace-findings.ts';
+import { groupSteps, mapSteps, type Steps } from '../../mesh/report/steps.ts';
 import type { Section, Sheet } from '../sheet.ts';
 import { nameOfEnd, type Call } from '../survey/calls.ts';
 import type { Survey } from '../survey/survey.ts';
@@ -17,7 +18,6 @@ import {
 } from '../wording.ts';
 import type { PageQuery } from './page-query.ts';
 import { callList, verdictOf, workloadList } from './lists.ts';
-import { groupSteps, mapSteps, type Steps } from '../../mesh/report/steps.ts';
 
 export function* traffic(survey: Survey, pageQuery: PageQuery): Steps<Sheet> {
   const title = 'Traffic';

@@ -3,10 +3,10 @@ import { knownConnections } from '../../mesh/observations/connections.ts';
 import { namespaceOf, stableName } from '../../mesh/observations/fact.ts';
 import { judgeConnection } from '../../mesh/policy/verdict.ts';
 import type { Connection } from '../../mesh/report/connection-log.ts';
+import { mapSteps, type ResultOf } from '../../mesh/report/steps.ts';
 import type { Link, Verdict } from '../sheet.ts';
 import { bySeverity, dayMs, identityLink, link, sentence, verdict } from '../wording.ts';
 import { workloadLink, type Cluster } from './pods.ts';
-import { mapSteps, type ResultOf } from '../../mesh/report/steps.ts';
 
 export type Call = ResultOf<ReturnType<typeof surveyCalls>>[number];
 

@@ -3,9 +3,9 @@ import { namespaceGaps, watchedSinceMs } from '../../mesh/observations/coverage.
 import { callerName } from '../../mesh/policy/check-calls.ts';
 import { checkPolicies } from '../../mesh/policy/check-policies.ts';
 import { findAuditGap } from '../../mesh/policy/size-limit.ts';
+import type { Steps } from '../../mesh/report/steps.ts';
 import type { Verdict } from '../sheet.ts';
 import { count, dayMs, sentence, span, verdict } from '../wording.ts';
-import type { Steps } from '../../mesh/report/steps.ts';
 
 /**
  * Assesses whether the audited policies of a namespace can be enforced. Answers yes only if the observations support

@@ -1,10 +1,14 @@
 // A survey is a snapshot of the server's agents, pods, calls, resources and authorities, each with a status. It reads
 // only the server's memory, so it works while the database or a cluster is unreachable.
+import type { Clock } from '../../../common/clock/clock.ts';
 import { hasCode, messageOf } from '../../../common/errors/spiffe-error.ts';
+import type { Logger } from '../../../common/log/logger.ts';
 import type { AgentIndex } from '../../cache/agent-index.ts';
 import type { BlockIndex } from '../../cache/block-index.ts';
 import type { EntryIndex } from '../../cache/entry-index.ts';
 import type { MeshView } from '../../mesh/mesh-view.ts';
+import { runReport } from '../../mesh/report/run-report.ts';
+import { groupSteps, mapSteps, waitFor, type ResultOf } from '../../mesh/report/steps.ts';
 import type { ClusterRegistrar } from '../../registrar/cluster-registrar.ts';
 import type { RegistrarState } from '../../registrar/plan/registrar-state.ts';
 import { resourceReport, type FindFetch } from '../../registrar/report/resource-report.ts';
@@ -20,10 +24,6 @@ import { manualEntryFinder, surveyPod, type Cluster, type SurveyedPod } from './
 import { createReach } from './reach.ts';
 import { assessStrict, watchedSinceMs } from './strict.ts';
 import { surveyAuthorities, surveyPartners, withoutQueries, type TrustSources } from './trust.ts';
-import { groupSteps, mapSteps, waitFor, type ResultOf } from '../../mesh/report/steps.ts';
-import { runReport } from '../../mesh/report/run-report.ts';
-import type { Clock } from '../../../common/clock/clock.ts';
-import type { Logger } from '../../../common/log/logger.ts';
 
 export interface Sources extends TrustSources {
   readonly version: string;

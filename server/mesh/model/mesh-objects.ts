@@ -5,8 +5,8 @@ import type { KubeObject, Labels } from '../../../common/kube/kube-object.ts';
 import { matchesRequirements, type LabelRequirement } from '../../../common/kube/label-selector.ts';
 import { findOldNode } from '../../../mesh/webhook/old-nodes.ts';
 import type { Kind } from '../../cluster/kinds.ts';
-import { findRarestLabels } from '../../cluster/label-index.ts';
 import { Groups } from '../../cluster/groups.ts';
+import { findRarestLabels } from '../../cluster/label-index.ts';
 import {
   readNamespace,
   readPod,

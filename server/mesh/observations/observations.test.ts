@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { webToOrders, withReportingShop } from '../../../testkit/mesh/mesh-reports.ts';
 import { meshPod, meshService } from '../../../testkit/mesh/mesh-world.ts';
 import { idOf } from '../../../testkit/mesh/mesh.ts';
+import { inTurns } from '../report/steps.ts';
 import { workloadConnections } from './connections.ts';
 import type { Fact } from './fact.ts';
-import { inTurns } from '../report/steps.ts';
 
 const dayMs = 86_400_000;
 const prove = 'mesh prove $SOCKET -from shop/web -to shop/orders -wait 0s';

@@ -1,7 +1,7 @@
 /** Finds the blocks that a report should name. None of this needs a running pod. */
-import type { ReportInput } from '../report/report-input.ts';
 import { namespaceOf } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
+import type { ReportInput } from '../report/report-input.ts';
 
 type Mesh = Pick<ReportInput, 'callers' | 'observations'>;
 

@@ -5,9 +5,11 @@ import type { Route } from '../model/routes.ts';
 import type { Gap } from '../observations/coverage.ts';
 import { stableName } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
+import { mapSteps, type Steps } from '../report/steps.ts';
 import { omittedCallers } from './blocks.ts';
 import { distinctMembers, type ObservedWorkload } from './observed-workloads.ts';
 import type { Policy } from './resolve-policy.ts';
+import { selecting } from './selecting.ts';
 import { findUnreportedRequests } from './unreported-requests.ts';
 import {
   accessOf,
@@ -18,8 +20,6 @@ import {
   type JudgedMesh,
   type PolicyVerdict,
 } from './verdict.ts';
-import { mapSteps, type Steps } from '../report/steps.ts';
-import { selecting } from './selecting.ts';
 
 interface Change {
   readonly namespace: string;

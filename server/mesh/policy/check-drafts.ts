@@ -1,9 +1,9 @@
 import type { MeshPolicy } from '../../../mesh/policy/resource.ts';
+import { mapSteps } from '../report/steps.ts';
 import { checkPolicies } from './check-policies.ts';
 import { policyName } from './policy-set.ts';
 import { inNamespace, resolvePolicy } from './resolve-policy.ts';
 import type { JudgedMesh } from './verdict.ts';
-import { mapSteps } from '../report/steps.ts';
 
 /** Checks the policies of a file, of either kind, in each namespace that they concern. */
 export function* checkDrafts(mesh: JudgedMesh, given: readonly MeshPolicy[], sinceMs: number) {

@@ -1,14 +1,14 @@
 import { asEnforcing } from '../../../mesh/access/pod-access.ts';
 import { hasRequestRules } from '../../../mesh/policy/decision.ts';
+import { mapSteps, type Steps } from '../report/steps.ts';
 import { checkCalls, type CallCheck } from './check-calls.ts';
 import { findClosedPorts, observedWorkloads } from './observed-workloads.ts';
 import { findMistakes } from './policy-mistakes.ts';
 import { policyName } from './policy-set.ts';
 import type { Policy } from './resolve-policy.ts';
+import { selecting } from './selecting.ts';
 import { findAuditGap, withinSizeLimit } from './size-limit.ts';
 import type { JudgedMesh } from './verdict.ts';
-import { mapSteps, type Steps } from '../report/steps.ts';
-import { selecting } from './selecting.ts';
 
 interface PolicyCheck extends CallCheck {
   /** The drafts that select a pod with a sidecar. */

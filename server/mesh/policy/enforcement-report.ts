@@ -1,8 +1,8 @@
 import { findEnforcementGap } from '../../../mesh/access/pod-access.ts';
 import type { ReportInput } from '../report/report-input.ts';
+import { mapSteps, waitFor } from '../report/steps.ts';
 import { describeFindings, findingsOf } from './pod-findings.ts';
 import { clusterTally, statusIn } from './policy-status.ts';
-import { mapSteps, waitFor } from '../report/steps.ts';
 
 /**
  * Returns a `PolicyStatusResponse`; the empty namespace stands for all. It looks at the folders of manifests first, so

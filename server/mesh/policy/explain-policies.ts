@@ -1,9 +1,9 @@
 import { anyPort } from '../../../mesh/access/pod-access.ts';
 import { plaintextCaller, type Access } from '../../../mesh/policy/decision.ts';
-import type { ReportInput } from '../report/report-input.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import { explainCall } from '../report/explain-call.ts';
 import { describePorts } from '../report/pod-mesh-status.ts';
+import type { ReportInput } from '../report/report-input.ts';
 import { judgeCall, accessTo } from './verdict.ts';
 
 /**

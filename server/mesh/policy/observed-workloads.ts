@@ -1,16 +1,16 @@
 import { PodAccess } from '../../../mesh/access/pod-access.ts';
 import type { ResolvedPolicy } from '../../../mesh/policy/decision.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
-import type { ReportInput } from '../report/report-input.ts';
 import type { Pod } from '../model/facts.ts';
 import { workloadConnections } from '../observations/connections.ts';
 import { stableName, namespaceOf } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
-import { findStoredPod, type Called } from './verdict.ts';
+import type { ReportInput } from '../report/report-input.ts';
 import { groupSteps, mapSteps, type Steps } from '../report/steps.ts';
 import { policyName } from './policy-set.ts';
 import type { Policy } from './resolve-policy.ts';
 import { selecting } from './selecting.ts';
+import { findStoredPod, type Called } from './verdict.ts';
 
 /** A workload that has sidecars or was called, and the calls that its sidecars accepted. */
 export interface ObservedWorkload {

@@ -1,6 +1,6 @@
 import { Groups } from '../../cluster/groups.ts';
-import { stableName } from '../observations/fact.ts';
 import type { ReportObjects } from '../model/mesh-objects.ts';
+import { stableName } from '../observations/fact.ts';
 import { mapSteps, type Steps } from '../report/steps.ts';
 import { kindOf, type JoinedWorkload } from './workload-selector.ts';
 

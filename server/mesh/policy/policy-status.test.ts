@@ -7,8 +7,8 @@ import { meshService } from '../../../common/rpc/services/server-mesh.ts';
 import { meshPod, meshPolicy, meshWorld } from '../../../testkit/mesh/mesh-world.ts';
 import { objectOf } from '../../../testkit/server/registrar.ts';
 import { podMessages } from '../report/pod-messages.ts';
-import { statusIn, type PolicyStatus } from './policy-status.ts';
 import { inTurns } from '../report/steps.ts';
+import { statusIn, type PolicyStatus } from './policy-status.ts';
 
 const policyOf = (generation: number, ...ports: number[]) => {
   const policy = meshPolicy('shop/orders', [{ from: [{ serviceAccount: 'web' }], ports }]);

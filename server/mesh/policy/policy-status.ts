@@ -1,10 +1,10 @@
 import { findEnforcementGap, PodAccess } from '../../../mesh/access/pod-access.ts';
 import { plaintextCaller, spansOf, isInAny, type PortSpan } from '../../../mesh/policy/decision.ts';
 import { portsText, hasPort } from '../../../mesh/sidecar/sidecar.ts';
-import type { ReportInput } from '../report/report-input.ts';
 import type { Pod } from '../model/facts.ts';
 import { findMissingBundle, foreignDomainsOf, type Federation } from '../model/federation.ts';
 import { findDependencyPods, type ServerDependency } from '../model/server-dependencies.ts';
+import type { ReportInput } from '../report/report-input.ts';
 import { describeFindings, findingsOf, type PodFinding } from './pod-findings.ts';
 import { findMistakes } from './policy-mistakes.ts';
 import type { Policy } from './resolve-policy.ts';

@@ -2,16 +2,20 @@
  * Writes the policies of a namespace from its observed calls. The result can be applied at any time: it repeats each
  * existing policy with its mode and rules, and only adds.
  */
+import { isJsonObject } from '../../../common/text/json-object.ts';
 import { asEnforcing } from '../../../mesh/access/pod-access.ts';
 import { readPolicy } from '../../../mesh/policy/resource.ts';
 import { meshLabel } from '../../../mesh/webhook/pod-spec.ts';
-import type { ReportInput } from '../report/report-input.ts';
 import { foreignDomainsOf } from '../model/federation.ts';
+import type { ReportInput } from '../report/report-input.ts';
+import { mapSteps, waitFor, type Steps } from '../report/steps.ts';
 import { omittedCallers } from './blocks.ts';
 import { findClosedPorts, observedWorkloads, type ObservedWorkload } from './observed-workloads.ts';
+import { findOwnAccounts } from './own-accounts.ts';
 import { selectsAll } from './policy-mistakes.ts';
 import { resolvePolicy, type Policy } from './resolve-policy.ts';
 import { commentOf, policyText, type PolicyDraft, type RuleDraft } from './policy-text.ts';
+import { selecting } from './selecting.ts';
 import { suggestRules } from './suggested-rules.ts';
 import { callerOf, accessTo } from './verdict.ts';
 import {
@@ -21,10 +25,6 @@ import {
   WorkloadIndex,
   type Selection,
 } from './workload-selector.ts';
-import { isJsonObject } from '../../../common/text/json-object.ts';
-import { mapSteps, waitFor, type Steps } from '../report/steps.ts';
-import { findOwnAccounts } from './own-accounts.ts';
-import { selecting } from './selecting.ts';
 
 export interface SuggestOptions {
   readonly namespace: string;

@@ -4,15 +4,15 @@ import { anySegment, plaintextCaller, type Access } from '../../../mesh/policy/d
 import { networkContains } from '../../../mesh/policy/networks.ts';
 import type { PolicyCaller } from '../../../mesh/policy/resource.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
-import type { ReportInput } from '../report/report-input.ts';
 import { stableName } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
+import type { ReportInput } from '../report/report-input.ts';
+import { groupSteps, mapSteps, type Steps } from '../report/steps.ts';
 import { distinctMembers, type ObservedWorkload } from './observed-workloads.ts';
 import type { Policy } from './resolve-policy.ts';
 import { flowText, requestRuleOf, type RuleDraft } from './policy-text.ts';
 import { accessOf, callerOf, accessTo } from './verdict.ts';
 import { kindOf } from './workload-selector.ts';
-import { groupSteps, mapSteps, type Steps } from '../report/steps.ts';
 
 interface RuleContext {
   readonly namespace: string;

@@ -6,10 +6,10 @@ import {
 } from '../../../mesh/access/pod-access.ts';
 import { plaintextCaller, type Access } from '../../../mesh/policy/decision.ts';
 import { requestOf, cutMark } from '../../../mesh/connections/requests.ts';
-import type { ReportInput } from '../report/report-input.ts';
 import type { Pod } from '../model/facts.ts';
 import { stableName, namespaceOf } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
+import type { ReportInput } from '../report/report-input.ts';
 import { blockText } from './blocks.ts';
 import { isDefaultDeny } from './policy-mistakes.ts';
 import { flowText, requestRuleOf } from './policy-text.ts';

@@ -5,11 +5,11 @@ import {
   requirementsOf,
   type LabelRequirement,
 } from '../../../common/kube/label-selector.ts';
-import type { ReportInput } from '../report/report-input.ts';
-import type { ObservedWorkload } from './observed-workloads.ts';
 import { LabelIndex } from '../../cluster/label-index.ts';
 import { lastingLabels, programOf } from '../observations/runs.ts';
+import type { ReportInput } from '../report/report-input.ts';
 import { groupSteps, mapSteps, type Steps } from '../report/steps.ts';
+import type { ObservedWorkload } from './observed-workloads.ts';
 
 export interface JoinedWorkload extends ObservedWorkload {
   /** The names of the workloads that it stands for. The first is its own. */

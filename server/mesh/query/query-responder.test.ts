@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test, type TestContext } from 'node:test';
+import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
+import type { KubeObject } from '../../../common/kube/kube-object.ts';
 import { RecordedLog } from '../../../testkit/envoy/envoy-service.ts';
 import { FakeClock } from '../../../testkit/fake-clock.ts';
 import { QueryResponder } from './query-responder.ts';
-import type { KubeObject } from '../../../common/kube/kube-object.ts';
-import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
 
 /** Starts with these queries, and records each write as `SECOND VERB NAMESPACE/NAME`. */
 function start(

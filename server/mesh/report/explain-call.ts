@@ -6,13 +6,13 @@ import { findPeers } from '../../../mesh/destinations/directory.ts';
 import { hostAndPort } from '../../../common/text/host-port.ts';
 import { scopeAnnotation } from '../../../mesh/webhook/pod-spec.ts';
 import { sshPort } from '../../../mesh/workload/workload.ts';
-import type { ReportInput } from './report-input.ts';
 import type { ReportObjects } from '../model/mesh-objects.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import { findMissingBundle, foreignDomainsOf, type Federation } from '../model/federation.ts';
 import { findPlainCause, refusesPlain, type Backend, type Route } from '../model/routes.ts';
 import { maxPorts, overBudgetCause } from '../model/route-budget.ts';
 import { blockHint, blockText } from '../policy/blocks.ts';
+import type { ReportInput } from './report-input.ts';
 
 type Mesh = Federation &
   Pick<ReportInput, 'objects' | 'builder' | 'socketBalancer' | 'callers' | 'observations'>;

@@ -1,12 +1,12 @@
 import { findEnforcementGap, PodAccess } from '../../../mesh/access/pod-access.ts';
-import type { ReportInput } from './report-input.ts';
+import { isOutbound } from '../../../mesh/connections/connection-total.ts';
 import type { Pod } from '../model/facts.ts';
 import { knownConnections } from '../observations/connections.ts';
 import { findOpenStart } from '../policy/policy-status.ts';
+import { selecting } from '../policy/selecting.ts';
 import { findMeshStatus, plainAccess, unprotectedPorts, wantedMode } from './pod-mesh-status.ts';
 import { policyVersions } from './policy-versions.ts';
-import { isOutbound } from '../../../mesh/connections/connection-total.ts';
-import { selecting } from '../policy/selecting.ts';
+import type { ReportInput } from './report-input.ts';
 import { mapSteps, waitFor } from './steps.ts';
 
 /** Returns a `MeshPod` message for each pod that is in the mesh or should be; the empty namespace stands for all. */

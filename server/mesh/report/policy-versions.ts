@@ -1,7 +1,7 @@
 import { digestOfPolicies } from '../../../mesh/policy/digest.ts';
-import type { ReportInput } from './report-input.ts';
 import type { Pod } from '../model/facts.ts';
 import { selecting } from '../policy/selecting.ts';
+import type { ReportInput } from './report-input.ts';
 
 /** Returns the fields of a `MeshPod` that compare the policies in its sidecar with those that it should have. */
 export function policyVersions({ policies, sidecars }: ReportInput, pod: Pod) {

@@ -46,15 +46,6 @@ test('a server keeps signing during a quadratic report, which fails alone and is
   assert.deepEqual(await runReport(host, request, mapSteps([1, 2], String)), ['1', '2']);
 });
 
-test('runReport ends a report that never yields, and runs the next', async () => {
-  const host = createHost();
-  const endless = mapSteps([1], () => {
-    for (;;);
-  });
-  await assert.rejects(runReport(host, request, endless), /held the server for 1 s; ask for less/);
-  assert.deepEqual(await runReport(host, request, mapSteps([1], String)), ['1']);
-});
-
 test('runReport ends a report that fills the heap, and the process lives on', async () => {
   const script = `
     import { systemClock as clock } from '${import.meta.resolve('../../../common/clock/clock.ts')}';

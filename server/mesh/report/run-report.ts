@@ -54,7 +54,10 @@ export async function runReport<T>(
   }
 }
 
-/** Returns undefined if V8 had to end the work. A report only reads, so it can end anywhere. */
+/**
+ * Returns undefined if V8 had to end the work, which can happen at any statement. A report changes
+ * nothing but caches, such as that of `PolicySet.of`. Each must store only a finished value.
+ */
 function withWatchdog<T>(work: () => T): T | undefined {
   context['work'] = work;
   try {
@@ -78,7 +81,8 @@ const context: Record<string, unknown> = createContext({});
 const callWork = new Script('work()');
 const turnMs = 10;
 const stepsPerTurn = 4_000;
-const maxStepMs = 1_000;
+/** A last resort. It is wall time, which also passes while a pod's CPU is throttled. */
+const maxStepMs = 5_000;
 /** A command waits for 30 s. */
 const maxComputeMs = 20_000;
 /** V8's limit includes the young generation, so this leaves about a tenth of the old one free. */

@@ -1,11 +1,11 @@
 import { isPrivate } from '../../../mesh/connections/private-address.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
-import type { ReportInput } from './report-input.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import { knownConnections } from '../observations/connections.ts';
 import { gapsOf, isReporting, type Gap } from '../observations/coverage.ts';
 import { callerNameOf, sharedName } from '../observations/fact.ts';
 import type { Connection } from './connection-log.ts';
+import type { ReportInput } from './report-input.ts';
 import type { Steps } from './steps.ts';
 
 type End = Connection['from'];

@@ -13,13 +13,13 @@
 import { isOutbound } from '../../../mesh/connections/connection-total.ts';
 import { Groups } from '../../cluster/groups.ts';
 import type { Pod, Service } from '../model/facts.ts';
+import type { ReportObjects } from '../model/mesh-objects.ts';
 import { findPlainCause, mayGetTraffic, type Route } from '../model/routes.ts';
 import { namespaceOf, stableName, type Fact, type Observation } from '../observations/fact.ts';
 import type { ObservationsView } from '../observations/observation-mirror.ts';
 import type { Policy } from '../policy/resolve-policy.ts';
 import type { Connection } from './connection-log.ts';
 import type { ReportInput } from './report-input.ts';
-import type { ReportObjects } from '../model/mesh-objects.ts';
 import { mapSteps, type Steps } from './steps.ts';
 
 type Call = Pick<Connection, 'from' | 'to'>;
