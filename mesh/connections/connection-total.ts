@@ -86,8 +86,12 @@ export function joinsReplicas(
 
 /** Removes and returns the totals that differ from `seen` only in the caller's address. */
 export function takeReplicas<T>(seen: ConnectionTotal, totals: Map<string, T>): T[] {
-  const joinedKey = keyOfTotal({ ...seen, all_replicas: true });
-  const taken = [...totals].filter(([key]) => key.replace(/^(\S* \S* )\S*/, '$1*') === joinedKey);
+  const [before = '', after = ''] = keyOfTotal({
+    ...seen,
+    address: '\n',
+    all_replicas: false,
+  }).split('\n');
+  const taken = [...totals].filter(([key]) => key.endsWith(after) && key.startsWith(before));
   for (const [key] of taken) totals.delete(key);
   return taken.map(([, total]) => total);
 }

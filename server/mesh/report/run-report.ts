@@ -33,11 +33,17 @@ export async function runReport<T>(
   };
   const startBytes = oldHeapBytes();
   let [usedMs, awaited]: [number, unknown] = [0, undefined];
-  for (;;) {
+  for (let pausedMs = clock.monotonic(); ;) {
     const startMs = clock.monotonic();
+    // In a busy server, a report would starve unless its turns grew with those of the other work.
+    const turnMs = Math.min(Math.max(startMs - pausedMs, minTurnMs), maxTurnMs);
     const step = withWatchdog(() => {
       let next = steps.next(awaited);
-      for (let left = stepsPerTurn; left > 0 && !next.done && next.value === undefined; left--) {
+      for (
+        let left = turnMs * maxStepsPerMs;
+        left > 0 && !next.done && next.value === undefined;
+        left--
+      ) {
         if (clock.monotonic() - startMs >= turnMs) break;
         next = steps.next();
       }
@@ -45,7 +51,8 @@ export async function runReport<T>(
     });
     if (step === undefined) throw stop(`held the server for ${maxStepMs / 1000} s`);
     if (step.done) return step.value;
-    usedMs += clock.monotonic() - startMs;
+    pausedMs = clock.monotonic();
+    usedMs += pausedMs - startMs;
     awaited = await (step.value ?? nextTurn());
     signal?.throwIfAborted();
     if (usedMs > maxComputeMs) throw stop(`takes over ${maxComputeMs / 1000} s`);
@@ -79,8 +86,9 @@ function oldHeapBytes(): number {
 
 const context: Record<string, unknown> = createContext({});
 const callWork = new Script('work()');
-const turnMs = 10;
-const stepsPerTurn = 4_000;
+const minTurnMs = 10;
+const maxTurnMs = 100;
+const maxStepsPerMs = 400;
 /** A last resort. It is wall time, which also passes while a pod's CPU is throttled. */
 const maxStepMs = 5_000;
 /** A command waits for 30 s. */
