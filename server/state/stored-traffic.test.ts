@@ -139,6 +139,9 @@ test('the rows of deleted namespaces and the reports of replaced nodes are left 
     [
       callIn('gone'),
       callIn('shop'),
+      { ...callIn('shop'), outcome: 'sent_plain' },
+      { ...callFact('shop/Job/a', 'gone/Deployment/called'), outcome: 'sent_plain' },
+      { kind: 'workload', workload: 'gone/Deployment/b', labels: {}, httpPorts: [] },
       { kind: 'sidecars', node: 'old', sidecars: [], is_table_stale: false },
     ],
     hourMs,
@@ -148,7 +151,7 @@ test('the rows of deleted namespaces and the reports of replaced nodes are left 
   const facts = load(t, await packTraffic(first.connection, nowMs, 'last'))
     .rows()
     .map(({ fact }) => (fact.kind === 'connection' ? fact.to.name : fact.kind));
-  assert.deepEqual(facts.sort(), ['namespaces', 'new/b-1', 'shop/b-1']);
+  assert.deepEqual(facts.sort(), ['gone/called-1', 'namespaces', 'new/b-1', 'shop/b-1']);
 });
 
 test('when rows do not fit, a nightly caller outlasts busy ones, and a later crash does not hide the loss', async (t) => {

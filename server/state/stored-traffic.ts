@@ -5,18 +5,11 @@
 // connections lose their details. Only if that is still too much are rows dropped.
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { SharedTexts } from '../../common/text/shared-texts.ts';
-import { observationOf, type ObservationRow } from '../datastore/observation-store.ts';
+import { observationOf } from '../datastore/observation-store.ts';
 import type { Connection } from '../datastore/sqlite/connection.ts';
 import { schemaVersion } from '../datastore/sqlite/migrations.ts';
 import { readColumns, type Tables } from '../datastore/sqlite/table-rows.ts';
-import {
-  droppedRows,
-  everyNode,
-  keyOf,
-  ownerOf,
-  subjectOf,
-  type Fact,
-} from '../mesh/observations/fact.ts';
+import { droppedRows, everyNode, keyOf, subjectOf, type Fact } from '../mesh/observations/fact.ts';
 import { inTurns, mapSteps, waitFor, type Steps } from '../mesh/report/steps.ts';
 import { maxSecretBytes, pack, unpack } from './state-format.ts';
 import {
@@ -170,38 +163,49 @@ function* readRows(
   const texts = new SharedTexts(maxSharedLength, maxSharedTexts);
   const rows: ReadRow[] = [];
   let unread = 0;
-  for (const found of connection.all('SELECT DISTINCT cluster FROM mesh_observations')) {
-    const cluster = String(found['cluster']);
-    const isDeleted = deletedNamespaceTest(connection, cluster);
-    for (let lastKey: string | undefined = ''; lastKey !== undefined;) {
-      const page: ObservationRow[] = connection.all(nextPage, cluster, lastKey).map(observationOf);
-      lastKey = page.at(-1)?.key;
-      yield* mapSteps(page, (stored) => {
-        const fact = JSON.parse(stored.data) as Fact;
-        const ageMs = nowMs - stored.lastMs;
-        if (isDeleted(fact, stored.lastMs) || (fact.kind === 'sidecars' && ageMs > recentMs))
-          return;
-        rows.push({
-          cluster,
-          row: rowOf(fact, stored, texts),
-          kind: kindOf(fact),
-          rank: rankOf(fact, ageMs),
-        });
+  const lists = readNamespaceLists(connection);
+  const lastRowId = Number(
+    connection.get('SELECT max(rowid) AS id FROM mesh_observations')?.['id'],
+  );
+  for (let rowId = 0; rowId < lastRowId; rowId += pageSize) {
+    const page = connection.all(livingRows, rowId, rowId + pageSize, lists.names, lists.atMs);
+    yield* mapSteps(page, (found) => {
+      const stored = observationOf(found);
+      const fact = JSON.parse(stored.data) as Fact;
+      const ageMs = nowMs - stored.lastMs;
+      if (fact.kind === 'sidecars' && ageMs > recentMs) return;
+      const row = rowOf(fact, stored, texts);
+      rows.push({
+        cluster: texts.share(String(found['cluster'])),
+        row,
+        kind: kindOf(fact),
+        rank: rankOf(fact, ageMs),
       });
-      if (rows.length > 1.25 * maxRows) unread += rows.sort(byRank).splice(maxRows).length;
-    }
+    });
+    if (rows.length > 1.25 * maxRows) unread += rows.sort(byRank).splice(maxRows).length;
+    yield* waitFor(nextTurn());
   }
   return { rows, unread };
 }
 
-/** A row that is newer than the list of namespaces may be of one that the list lacks. */
-function deletedNamespaceTest(connection: Connection, cluster: string) {
-  const sql = 'SELECT * FROM mesh_observations WHERE cluster = ? AND key = ?';
-  const found = connection.get(sql, cluster, keyOf('namespaces', everyNode));
-  if (found === undefined) return () => false;
-  const list = observationOf(found);
-  const names = new Set(['', ...(JSON.parse(list.data) as { names: string[] }).names]);
-  return (fact: Fact, lastMs: number) => lastMs <= list.lastMs && !names.has(ownerOf(fact));
+/** Returns two JSON values: each `CLUSTER NAMESPACE/` that exists, and by cluster when that was noted. */
+function readNamespaceLists(connection: Connection): { names: string; atMs: string } {
+  const sql =
+    'SELECT * FROM mesh_observations WHERE cluster IN (SELECT DISTINCT cluster FROM mesh_observations) AND key = ?';
+  const lists = connection.all(sql, keyOf('namespaces', everyNode)).map((found) => {
+    const { data, lastMs } = observationOf(found);
+    return {
+      cluster: String(found['cluster']),
+      lastMs,
+      ...(JSON.parse(data) as { names: string[] }),
+    };
+  });
+  return {
+    names: JSON.stringify(
+      lists.flatMap(({ cluster, names }) => names.map((name) => `${cluster} ${name}/`)),
+    ),
+    atMs: JSON.stringify(Object.fromEntries(lists.map(({ cluster, lastMs }) => [cluster, lastMs]))),
+  };
 }
 
 function kindOf(fact: Fact): ReadRow['kind'] {
@@ -253,8 +257,19 @@ function observationColumns(clusters: PackedTraffic['clusters']): Tables[string]
   return Object.fromEntries(names.map((name) => [name, rows.map((row) => row[name])]));
 }
 
-const nextPage =
-  'SELECT * FROM mesh_observations WHERE cluster = ? AND key > ? ORDER BY key LIMIT 1000';
+/**
+ * Leaves out the rows of deleted namespaces, which can be ten times as many as the others. A
+ * stopping server has only seconds, so they are not parsed here. `reporter` follows `ownerOf`. A row
+ * that is newer than the list of namespaces may be of one that the list lacks.
+ */
+const livingRows = `SELECT * FROM (
+    SELECT *, iif(data ->> 'outcome' IN ('sent_plain', 'unreachable'), data ->> '$.from.name',
+      coalesce(data ->> '$.to.name', data ->> 'workload')) AS reporter
+    FROM mesh_observations WHERE rowid > ? AND rowid <= ? LIMIT -1 OFFSET 0
+  ) WHERE reporter IS NULL
+    OR cluster || ' ' || substr(reporter, 1, instr(reporter, '/')) IN (SELECT value FROM json_each(?))
+    OR last_ms > coalesce((SELECT value FROM json_each(?) WHERE json_each.key = cluster), -1)`;
+const pageSize = 2_000;
 /** After those of the two gaps. */
 const firstPosition = 3;
 const recentMs = 600_000;
