@@ -36,6 +36,7 @@ import { accessOf } from './policy/verdict.ts';
 import { ConnectionLog, type ReportedTotal } from './report/connection-log.ts';
 import { PodEvents } from './report/pod-events.ts';
 import { findMeshStatus, meshStatusReasons, type PodMeshStatus } from './report/pod-mesh-status.ts';
+import { SharedEnds } from './report/shared-ends.ts';
 import { TableUpdater } from './table-updater.ts';
 
 interface ClusterMeshOptions {
@@ -109,12 +110,14 @@ export class ClusterMesh implements MeshView {
     this.kernelLosses = createKernelLosses(this.client, clock);
     this.retentionMs = registrar.settings.observationRetentionMs;
     this.objects = new MeshObjects(settings.supportsLegacySidecars);
-    this.connections = new ConnectionLog(this.objects);
+    const ends = new SharedEnds();
+    this.connections = new ConnectionLog(this.objects, ends);
     this.observations = new ObservationMirror({
       cluster: this.name,
       store,
       retentionMs: this.retentionMs,
       clock,
+      ends,
       objects: this.objects,
       isClusterKnown: () => registrar.view.hasAll('Namespace') && registrar.view.hasAll('Pod'),
       forgetsNamespaces: this.isKubernetes,

@@ -2,6 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Clock } from '../../../common/clock/clock.ts';
 import type { ObservationStore, ObservationUpdate } from '../../datastore/observation-store.ts';
 import type { ObjectsView } from '../model/mesh-objects.ts';
+import type { SharedEnds } from '../report/shared-ends.ts';
 import { inTurns } from '../report/steps.ts';
 import {
   droppedRows,
@@ -23,6 +24,7 @@ interface MirrorOptions {
   readonly store: ObservationStore;
   readonly retentionMs: number;
   readonly clock: Clock;
+  readonly ends: SharedEnds;
   readonly objects: Pick<ObjectsView, 'namespaces' | 'podsByNamespace'>;
   /** Returns true while `objects` has every namespace and pod. */
   readonly isClusterKnown: () => boolean;
@@ -55,7 +57,7 @@ export class ObservationMirror {
   /** Whether the last `sync` failed, so that the rows may be outdated. */
   isFailing = false;
   readonly #options: MirrorOptions;
-  readonly #rows = new ObservationRows();
+  readonly #rows: ObservationRows;
   readonly #pending = new Map<string, Pending>();
   /** The updates that are no longer pending, and have not been read back yet. */
   readonly #written = new Map<string, Pending>();
@@ -71,6 +73,7 @@ export class ObservationMirror {
 
   constructor(options: MirrorOptions) {
     this.#options = options;
+    this.#rows = new ObservationRows(options.ends);
   }
 
   get size(): number {

@@ -1,5 +1,5 @@
-import { SharedTexts } from '../../../common/text/shared-texts.ts';
 import { Groups } from '../../cluster/groups.ts';
+import type { SharedEnds } from '../report/shared-ends.ts';
 import {
   keyOf,
   laneOf,
@@ -23,7 +23,11 @@ export class ObservationRows {
   readonly #byOwner = new Groups<string>();
   /** The connections between two namespaces, by the one that did not report them. */
   readonly #byPeer = new Groups<string>();
-  readonly #texts = new SharedTexts(maxSharedLength, maxSharedTexts);
+  readonly #ends: SharedEnds;
+
+  constructor(ends: SharedEnds) {
+    this.#ends = ends;
+  }
 
   get size(): number {
     return this.#rows.size;
@@ -56,7 +60,7 @@ export class ObservationRows {
   set(key: string, row: Observation): void {
     const before = this.#rows.get(key);
     if (before !== undefined) this.#index('delete', key, before);
-    this.#rows.set(key, this.#withSharedTexts(row));
+    this.#rows.set(key, this.#withSharedEnds(row));
     this.#index('add', key, row);
     this.quota.add(quotaKeyOf(key, row), row);
   }
@@ -104,14 +108,10 @@ export class ObservationRows {
       if (peer !== owner && peer !== '') this.#byPeer[verb](peer, key);
   }
 
-  #withSharedTexts(row: Observation): Observation {
+  /** Changes the row, which was just parsed, because a copy would take more memory. */
+  #withSharedEnds(row: Observation): Observation {
     if (row.kind !== 'connection') return row;
-    const [from = row.from, to = row.to] = [row.from, row.to].map((end) => ({
-      ...end,
-      workload: this.#texts.share(end.workload),
-      spiffe_id: this.#texts.share(end.spiffe_id),
-    }));
-    return { ...row, from, to };
+    return Object.assign(row, { from: this.#ends.share(row.from), to: this.#ends.share(row.to) });
   }
 }
 
@@ -123,5 +123,3 @@ function quotaKeyOf(key: string, fact: Fact): string {
 }
 
 const rowsPerEviction = 100;
-const maxSharedLength = 1_024;
-const maxSharedTexts = 50_000;

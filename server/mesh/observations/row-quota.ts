@@ -69,8 +69,8 @@ function bucketsOf(fact: Fact): Bucket[] {
   // The ID of a service account usually names the namespace of a pod that is gone.
   const peer = namespaceOf(name) || (/\/ns\/([^/]{1,63})\//.exec(id)?.[1] ?? '');
   return [
-    [`lane ${laneOf(fact)} ${peer}`, maxPerLane],
-    [`peer ${own} ${peer}`, peer === own ? Infinity : maxPerPeer],
+    [['lane', laneOf(fact), peer].join(' '), maxPerLane],
+    [['peer', own, peer].join(' '), peer === own ? Infinity : maxPerPeer],
     [ofNamespace, isAccepted ? maxPerNamespace : maxPerNamespace / 2],
     cluster,
   ];

@@ -13,15 +13,7 @@ import {
 import { RecentPods } from '../../../mesh/connections/recent-pods.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import type { ObjectsView } from '../model/mesh-objects.ts';
-
-interface End {
-  readonly kind: 'pod' | 'service' | 'unknown';
-  readonly name: string;
-  readonly workload: string;
-  readonly spiffe_id: string;
-  /** Of a plaintext caller, unless it is public. It is matched against the `cidrs` of policies, and no report shows it. */
-  readonly address?: string;
-}
+import { SharedEnds, type End } from './shared-ends.ts';
 
 export interface Connection extends Pick<
   ConnectionTotal,
@@ -56,10 +48,12 @@ export interface Report {
 /** The newest connections that agents reported to this server, pod by pod, with names in place of addresses. */
 export class ConnectionLog {
   readonly #objects: ObjectsView;
+  readonly #ends: SharedEnds;
   /** By pod, so that one busy pod cannot push out the others. */
   readonly #pods = new RecentPods<Map<string, Connection>>(maxBytes);
 
-  constructor(objects: ObjectsView) {
+  constructor(objects: ObjectsView, ends = new SharedEnds()) {
+    this.#ends = ends;
     this.#objects = objects;
   }
 
@@ -84,8 +78,8 @@ export class ConnectionLog {
         : endOf(owner ?? this.#objects.findWorkloadById(total.peer_id), total.peer_id);
     const [from, to] = isOutbound(outcome) ? [own, other] : [withAddress(other, total), own];
     const connection = {
-      from,
-      to,
+      from: this.#ends.share(from),
+      to: this.#ends.share(to),
       port,
       outcome,
       detail,
@@ -159,7 +153,7 @@ function isWellFormed(total: ConnectionTotal): boolean {
   );
 }
 
-/** Estimates the memory used. The key repeats one of the IDs. */
+/** Estimates the memory used if no end is shared. The key repeats one of the IDs. */
 function bytesOf(connections: ReadonlyMap<string, Connection>): number {
   let bytes = 0;
   for (const { from, to } of connections.values())
