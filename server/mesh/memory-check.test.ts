@@ -12,7 +12,7 @@ function check(limitBytes: number, nodes?: number, pods?: number, rows = 0) {
 }
 
 test('checkMemory accepts 1 GiB for the largest tested cluster, and names the limit for a larger one', async () => {
-  assert.equal((await check(2 ** 30, 1_000, 31_000))[0]?.outcome, 'ok');
+  assert.equal((await check(2 ** 30, 1_000, 31_000, 90_000))[0]?.outcome, 'ok');
   const [{ outcome, detail, fix } = assert.fail()] = await check(2 ** 30, 2_000, 60_000);
   assert.match(
     `${outcome} ${detail} ${fix}`,

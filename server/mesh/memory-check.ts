@@ -47,5 +47,5 @@ async function count(api: ClusterReader, path: string, signal: AbortSignal): Pro
 /** From `npm run bench:fleet`. docs/production.md repeats them. */
 const baseMib = 256;
 const kibPerNode = 120;
-const kibPerPod = 20;
-const kibPerRow = 2;
+const kibPerPod = 16;
+const kibPerRow = 1.5;

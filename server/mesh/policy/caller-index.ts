@@ -35,7 +35,13 @@ const selectorReference = 'the namespaceSelector of a caller';
 export type CallersView = Readonly<
   Pick<
     CallerIndex,
-    'blocked' | 'isSelected' | 'namespacesMatching' | 'findNamespaces' | 'callersOf' | 'callerFor'
+    | 'blocked'
+    | 'refusesAgents'
+    | 'isSelected'
+    | 'namespacesMatching'
+    | 'findNamespaces'
+    | 'callersOf'
+    | 'callerFor'
   >
 >;
 
