@@ -1,5 +1,6 @@
 // The rows that a server has stored after a month in a cluster in which things come and go.
 import { hash, randomUUID } from 'node:crypto';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type {
   ObservationStore,
   ObservationUpdate,
@@ -41,8 +42,10 @@ export async function storeHistory(
           data: JSON.stringify(fact),
         });
       }
-      if (page.length >= 1_000 || at === count - 1)
-        await store.merge('prod', page.splice(0), Date.now());
+      if (page.length < 1_000 && at < count - 1) continue;
+      await store.merge('prod', page.splice(0), Date.now());
+      // This process is also the API server and all agents.
+      await nextTurn();
     }
   }
   return rows;

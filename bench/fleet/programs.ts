@@ -21,6 +21,8 @@ export class LimitedServer {
   /** Sums over all its starts. `starvedMs` is the time for which its main thread waited for a core. */
   readonly use = { cpuMs: 0, starvedMs: 0, peakMib: 0 };
   readonly running: RunningServer;
+  /** The program, for its client commands. */
+  readonly command: readonly string[];
   readonly #limitMib: number;
   readonly #hasVolume: boolean;
   #isStopping = false;
@@ -55,6 +57,7 @@ export class LimitedServer {
       nodeAttestors: [`"k8s_psat" { plugin_data { clusters = { ${cluster} } } }`],
     };
     this.running = new RunningServer(workspace, options, port);
+    this.command = programs.server;
     this.#limitMib = limitMib;
     this.#hasVolume = storage !== 'secret';
     this.running.launch();

@@ -1,5 +1,7 @@
+import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { podKey } from '../../mesh/destinations/table.ts';
 import type { ClusterApi } from './cluster-api.ts';
 import type { LimitedServer } from './programs.ts';
@@ -234,8 +236,14 @@ async function whilePoliciesChange(fleet: Fleet, work: Promise<unknown>): Promis
 }
 
 async function outputOf({ server }: Fleet, command: readonly string[]): Promise<string> {
-  const { stdout, stderr } = await server.running.cli(...command);
-  if (stderr !== '') throw new Error(`${command.join(' ')}: ${stderr}`);
+  // The output for a large cluster exceeds what the harness's `cli` reads.
+  const [program = '', ...words] = [
+    ...server.command,
+    ...command,
+    '-socketPath',
+    server.running.socketPath,
+  ];
+  const { stdout } = await promisify(execFile)(program, words, { maxBuffer: Infinity });
   return stdout;
 }
 
