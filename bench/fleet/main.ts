@@ -107,6 +107,15 @@ await inWorkspace(async (workspace) => {
     const setup = { name: 'second', port: await freePort(), limitMib, storage };
     servers.push(new LimitedServer(workspace, programs, api, setup));
     await until(() => accepts(setup.port));
+    // A server signs only some time after it has published its root.
+    const node = cyclic(realNodes, 0);
+    const token = await api.tokenOf(node.name);
+    await until(() =>
+      new SimulatedAgent({ ...node }, [setup.port], progress).attest(token).then(
+        () => true,
+        () => sleep(1_000, false),
+      ),
+    );
     ports.push(setup.port);
   }
   // The others join as if they had the table. The scenario `cold` measures the other case.
