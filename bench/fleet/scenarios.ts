@@ -237,7 +237,7 @@ async function whilePoliciesChange(fleet: Fleet, work: Promise<unknown>): Promis
 
 async function outputOf({ server }: Fleet, command: readonly string[]): Promise<string> {
   // The output for a large cluster exceeds what the harness's `cli` reads.
-  const [program = '', ...words] = [
+  const [program, ...words] = [
     ...server.command,
     ...command,
     '-socketPath',
