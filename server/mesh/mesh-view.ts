@@ -15,7 +15,7 @@ export interface MeshView extends ReportInput {
   readonly log: Logger;
   readonly isKubernetes: boolean;
   readonly objects: ObjectsView;
-  readonly observations: ObservationsView & { readonly size: number };
+  readonly observations: ObservationsView & { readonly size: number; readonly isLoaded: boolean };
   readonly sidecars: Omit<SidecarStates, 'record' | 'changedNamespaces'>;
   readonly updater: Pick<TableUpdater, 'update' | 'isRelisting'>;
 }

@@ -9,6 +9,9 @@ import type { ReportInput } from '../../mesh/report/report-input.ts';
 export async function chooseMesh(meshes: readonly MeshView[], cluster: string): Promise<MeshView> {
   const found = meshNamed(meshes, cluster);
   await found.refresh();
+  // A new server reads the observed calls only after the cluster. Most reports also work without
+  // the database, and the mesh logs its failure.
+  if (!found.observations.isLoaded) await found.observations.sync('all').catch(() => undefined);
   if (found.manifests?.failure !== undefined)
     throw new SpiffeError(
       'FAILED_PRECONDITION',

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { webToOrders, withReportingShop } from '../../../testkit/mesh/mesh-reports.ts';
 import { meshNamespace, meshPod, meshPolicy } from '../../../testkit/mesh/mesh-world.ts';
 import { callFact, runFacts, storeFacts } from '../../../testkit/mesh/stored-facts.ts';
+import { chooseMesh } from '../../api/mesh/choose-mesh.ts';
 import { droppedRows, type Fact } from './fact.ts';
 
 const hourMs = 3_600_000;
@@ -164,3 +165,10 @@ for (const allReplicas of [false, true])
       assert.deepEqual(countsOf(mesh.connections.reportedIn('shop')), [400]);
       assert.deepEqual(countsOf(mesh.observations.all('connection')), [400]);
     }));
+
+test('a server that has just read the cluster reads the stored calls before it answers', (t) =>
+  withReportingShop(t, async ({ report, startServer }) => {
+    await report(webToOrders());
+    const { observations } = await chooseMesh([await startServer()], '');
+    assert.equal(observations.all('connection').length, 1);
+  }));

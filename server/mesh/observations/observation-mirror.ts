@@ -56,6 +56,8 @@ export type ObservationsView = Pick<
 export class ObservationMirror {
   /** Whether the last `sync` failed, so that the rows may be outdated. */
   isFailing = false;
+  /** Whether the stored rows have been read to their end at least once. */
+  isLoaded = false;
   readonly #options: MirrorOptions;
   readonly #rows: ObservationRows;
   readonly #pending = new Map<string, Pending>();
@@ -126,6 +128,7 @@ export class ObservationMirror {
       if (!isReadable) return;
       await this.#read();
       this.#written.clear();
+      this.isLoaded = true;
     });
     this.#syncing = syncing.then(
       () => (this.isFailing = false),
