@@ -164,6 +164,8 @@ export const scenarios: Readonly<Record<string, (fleet: Fleet) => Promise<void>>
       const lines = await outputOf(fleet, ['mesh', 'connections', '-workloads']);
       return new Set(lines.match(/^\S+ -> \S+\/Deployment\/\S+/gm));
     };
+    // Servers store what was reported every two seconds.
+    await untilEnforced(fleet, changePolicy(fleet));
     const before = await readPairs();
     await fleet.measure('replace', async () => {
       await server.replace();
