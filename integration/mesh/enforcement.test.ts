@@ -345,9 +345,11 @@ suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000
       );
     await assert.rejects(create({ name: 'slot-8' }), /Unsupported value/);
     await assert.rejects(create({ generateName: 'slot-' }), /Unsupported value/);
-    await eventually('a slot is free', () =>
+    await assert.rejects(
       create({ name: 'slot-7', finalizers: ['example.org/keep'] }),
+      /no finalizers/,
     );
+    await eventually('a slot is free', () => create({ name: 'slot-7' }));
     await eventually('the queries have expired', async () =>
       when((await sh('kubectl get meshqueries -A -o name')) === ''),
     );

@@ -197,7 +197,7 @@ export class StateSecrets {
 
   async saveTraffic(connection: Connection, isLast: boolean): Promise<void> {
     const nowMs = Math.floor(this.#host.clock.now());
-    const traffic = packTraffic(connection, nowMs, isLast ? this.#holder : undefined);
+    const traffic = await packTraffic(connection, nowMs, isLast ? this.#holder : undefined);
     // A successor claims the state first, so the holder of the state may take this Secret back.
     await this.#traffic.write({ traffic }, async () => {
       await this.#pair.write({}, this.#own);
