@@ -244,6 +244,12 @@ export class ClusterMesh implements MeshView {
     if (error !== undefined) throw error;
   }
 
+  /** A report is merged with its stored row, and would replace one that has not been read yet. */
+  async prepareForReports(): Promise<void> {
+    await this.refresh();
+    if (!this.observations.isLoaded) await this.observations.sync('due');
+  }
+
   *meshStatuses(): Generator<readonly [Pod, PodMeshStatus]> {
     for (const pod of this.objects.pods.values()) {
       const meshStatus = findMeshStatus(this, pod);

@@ -76,7 +76,7 @@ export function meshAgentMethods(
       const { mesh, nodeUid } = meshAndNodeOf(call);
       const routine = await reports.run(totals.length, async () => {
         call.signal.throwIfAborted();
-        await mesh.refresh();
+        await mesh.prepareForReports();
         return totals.flatMap((total, index) => (mesh.report(nodeUid, total) ? index : []));
       });
       return {

@@ -183,3 +183,16 @@ test('explain names the block of a called identity of another namespace', (t) =>
     },
     'api',
   ));
+
+test('a namespace cannot ask about one whose name only starts with its own', (t) =>
+  withBank(t, async (ask, { after }) => {
+    await after(
+      meshNamespace('shop-prod'),
+      deploymentPod('shop-prod/a-1', { address: '10.0.0.7' }),
+      deploymentPod('shop-prod/b-1', { address: '10.0.0.8' }),
+    );
+    const question = { method: 'ExplainCall', from: 'shop-prod/a-1', to: 'shop-prod/b-1' } as const;
+    await ask(question, 'shop-prod');
+    await assert.rejects(ask(question), { code: 'PERMISSION_DENIED' });
+    assert.doesNotMatch(await ask({ method: 'ListPods' }), /shop-prod/);
+  }));

@@ -172,3 +172,53 @@ test('a server that has just read the cluster reads the stored calls before it a
     const { observations } = await chooseMesh([await startServer()], '');
     assert.equal(observations.all('connection').length, 1);
   }));
+
+test("a new server merges an agent's first report with the stored row", (t) =>
+  withReportingShop(t, async ({ clock, report, startServer }) => {
+    const plainFrom = (address: string) => webToOrders({ outcome: 'plain', peer_id: '', address });
+    await report(plainFrom('192.168.7.7'));
+    await report(plainFrom('10.9.9.9'));
+    const next = await startServer();
+    await next.prepareForReports();
+    next.report('uid-n1', { ...plainFrom('10.9.9.9'), last_seen_ms: clock.now() });
+    await next.observations.sync('all');
+    const [row] = next.observations.all('connection');
+    assert.deepEqual(Object.keys(row?.earlierNetworks ?? {}), ['192.168.7.7']);
+  }));
+
+test('a namespace that returns is read again without the history before it', (t) =>
+  withReportingShop(t, async (shop) => {
+    const { mesh, after, clock, remove, store } = shop;
+    const callIn = (name: string) => callFact(`${name}/Deployment/a`, `${name}/Deployment/b`);
+    await after(meshNamespace('ci'));
+    await storeFacts(shop, [...range(200).map((at) => callIn(`old-${at}`)), callIn('ci')]);
+    await mesh.observations.sync('all');
+    remove('Namespace', 'ci');
+    await clock.advance(4_000);
+    const since = t.mock.method(store.observations, 'since');
+    await after(meshNamespace('ci'));
+    await mesh.observations.sync('all');
+    assert.equal(mesh.observations.all('connection', 'ci').length, 1);
+    assert.ok(since.mock.calls.every(({ arguments: [, position] }) => position >= 200));
+  }));
+
+test('suggest does not join the workloads of an owner that it does not know', (t) =>
+  withReportingShop(t, async (shop) => {
+    await storeFacts(shop, [
+      ...runFacts('shop/CloneSet/db-a', { app: 'db', version: '1' }),
+      ...runFacts('shop/CloneSet/db-b', { app: 'db', version: '2' }, 'shop/Deployment/orders'),
+    ]);
+    const { out } = await shop.run(suggest);
+    assert.match(out, /also matches.*db-a/);
+    assert.match(out, /also matches.*db-b/);
+  }));
+
+test('pruning keeps the row of an ended run that nobody has called', (t) =>
+  withReportingShop(t, async (shop) => {
+    const { observations } = shop.mesh;
+    const run: Fact = { kind: 'workload', workload: 'shop/Job/a', labels: {}, httpPorts: [] };
+    await storeFacts(shop, [run], 2 * hourMs);
+    await observations.sync('all');
+    await observations.prune();
+    assert.equal(observations.all('workload').length, 1);
+  }));

@@ -56,7 +56,7 @@ export type ObservationsView = Pick<
 export class ObservationMirror {
   /** Whether the last `sync` failed, so that the rows may be outdated. */
   isFailing = false;
-  /** Whether the stored rows have been read to their end at least once. */
+  /** False until the stored rows are read, also those of a namespace that has returned. */
   isLoaded = false;
   readonly #options: MirrorOptions;
   readonly #rows: ObservationRows;
@@ -65,6 +65,8 @@ export class ObservationMirror {
   readonly #written = new Map<string, Pending>();
   /** By deleted namespace: a position before its rows, and when one was last seen. */
   readonly #forgotten = new Map<string, { readonly position: number; readonly lastMs: number }>();
+  /** By namespace: a position before its rows in memory. */
+  readonly #startOf = new Map<string, number>();
   /** By kind and subject: the keys that `find` has hashed. A status looks up the rows of a node for each of its pods. */
   readonly #keys = new Map<string, Map<string, string>>();
   #position = 0;
@@ -200,11 +202,17 @@ export class ObservationMirror {
     if (names.join() !== this.#notedNamespaces || !this.find('namespaces', everyNode))
       this.note({ kind: 'namespaces', node: everyNode, names }, { atMs: Math.floor(clock.now()) });
     this.#notedNamespaces = names.join();
-    for (const owner of this.#rows.owners().filter((name) => this.#isDeleted(name)))
-      for (const [key, row] of [...this.#rows.ownedBy(owner)]) this.#setAside(key, row, 0);
+    for (const [owner, position] of this.#startOf) {
+      if (!this.#isDeleted(owner)) continue;
+      for (const [key, row] of [...this.#rows.ownedBy(owner)]) this.#setAside(key, row, position);
+      this.#startOf.delete(owner);
+    }
     for (const name of names) {
-      this.#position = Math.min(this.#position, this.#forgotten.get(name)?.position ?? Infinity);
+      const returned = this.#forgotten.get(name);
+      if (returned === undefined) continue;
+      this.#position = Math.min(this.#position, returned.position);
       this.#forgotten.delete(name);
+      this.isLoaded = false;
     }
     return true;
   }
@@ -296,6 +304,8 @@ export class ObservationMirror {
       return;
     }
     if (row.kind === 'node') this.#firstNodeMs = Math.min(this.#firstNodeMs, row.firstMs);
+    const start = this.#startOf.get(ownerOf(row)) ?? Infinity;
+    this.#startOf.set(ownerOf(row), Math.min(start, this.#position));
     this.#rows.set(key, row);
   }
 }

@@ -35,7 +35,8 @@ export function* findRepeatedRuns(
   }
   if (ended.size === 0) return [];
   const repeated: string[] = [];
-  const [counts, needed] = [new Map<string, number>(), new Set<string>()];
+  const counts = new Map<string, number>();
+  const [needed, trimmed] = [new Set<string>(), new Set<string>()];
   for (const [key, row] of rows.toSorted(([, a], [, b]) => b.lastMs - a.lastMs)) {
     if (row.kind !== 'connection') continue;
     const called = stableName(row.to.workload);
@@ -49,10 +50,11 @@ export function* findRepeatedRuns(
     const count = (counts.get(call) ?? 0) + 1;
     counts.set(call, count);
     if (count > keptRuns) repeated.push(key);
-    else needed.add(called);
+    (count > keptRuns ? trimmed : needed).add(called);
     yield;
   }
-  const unused = [...ended].filter(([workload]) => !needed.has(workload));
+  // A run that nobody has called keeps its row, which says that this caller had a sidecar.
+  const unused = [...ended].filter(([workload]) => trimmed.has(workload) && !needed.has(workload));
   return [...repeated, ...unused.map(([, { key }]) => key)];
 }
 

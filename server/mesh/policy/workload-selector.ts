@@ -6,6 +6,7 @@ import {
   type LabelRequirement,
 } from '../../../common/kube/label-selector.ts';
 import { LabelIndex } from '../../cluster/label-index.ts';
+import { sharedName } from '../observations/fact.ts';
 import { lastingLabels, programOf } from '../observations/runs.ts';
 import type { ReportInput } from '../report/report-input.ts';
 import { groupSteps, mapSteps, type Steps } from '../report/steps.ts';
@@ -77,7 +78,7 @@ export class WorkloadIndex {
  */
 export function* joinRuns(workloads: readonly ObservedWorkload[]): Steps<JoinedWorkload[]> {
   const programs = yield* groupSteps(workloads, (workload) =>
-    [...ownerKinds, 'CronJob', 'MeshWorkload'].includes(kindOf(workload))
+    sharedName(workload.name) === workload.name
       ? workload.name
       : programOf(workload.name, workload.members[0]?.labels ?? {}),
   );

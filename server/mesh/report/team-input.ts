@@ -22,7 +22,7 @@ import type { Connection } from './connection-log.ts';
 import type { ReportInput } from './report-input.ts';
 import { mapSteps, type Steps } from './steps.ts';
 
-type Call = Pick<Connection, 'from' | 'to'>;
+type Call = Pick<Connection, 'from' | 'to' | 'outcome'>;
 
 /** The calls of a team, and what they name. */
 interface Calls {
@@ -91,7 +91,8 @@ function* callsOf({ connections, observations }: ReportInput, team: string): Ste
     if (!isOutgoing && (to.kind !== 'pod' || namespaceOf(to.name) !== team)) return [];
     workloads.add(stableName(from.workload)).add(stableName(to.workload));
     if (to.kind === 'service') services.add(to.name);
-    if (isOutgoing) ownIds.add(from.spiffe_id);
+    // The team's own sidecars can report any identity, so only a peer's word counts.
+    if (isOutgoing && reporterOf(call) !== team) ownIds.add(from.spiffe_id);
     return [call];
   };
   const local = (yield* mapSteps(connections.reportedIn(''), keepOwn)).flat();
@@ -99,7 +100,7 @@ function* callsOf({ connections, observations }: ReportInput, team: string): Ste
   return { local, stored, workloads, services, ownIds };
 }
 
-function reporterOf({ from, to, outcome }: Connection): string {
+function reporterOf({ from, to, outcome }: Call): string {
   return namespaceOf((isOutbound(outcome) ? from : to).name);
 }
 
