@@ -32,6 +32,6 @@ test("the manual's hours without a server follow from the chart's lifetime and t
     rotationTime({ notBeforeMs: 0, notAfterMs, serialNumber: String(serial) }),
   );
   const hours = ((notAfterMs - Math.max(...renewals)) / hourMs).toFixed(1);
-  assert.equal(/that is \*\*(\d+\.\d) hours/.exec(read('outages.md'))?.[1], hours);
+  assert.equal(/leaves at least (\d+\.\d)/.exec(read('outages.md'))?.[1], hours);
   assert.equal(/after about (\S+) hours/.exec(read('production.md'))?.[1], hours);
 });
