@@ -23,6 +23,12 @@ export const differences: readonly Difference[] = [
     reason:
       'After 10 s, Delta SDS told Envoy that a secret was removed although its entry was only late.',
   },
+  ...['0.3.0', '0.5.0'].map((version) => ({
+    version,
+    kind: 'config',
+    change: /\.mesh_observation_retention: 2592000000 -> 3024000000$/,
+    reason: 'After 30 days, policy check had forgotten a job that runs each month.',
+  })),
   ...['0.2.0', '0.3.0'].map((version) => ({
     version,
     kind: 'chart',

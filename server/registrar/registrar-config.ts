@@ -24,7 +24,7 @@ const clusterSchema = z.strictObject({
     .default(['^kube-', '^openshift(-|$)', '^(sigil|spire|spire-server|spire-system)$']),
   resources: z.array(z.enum(resourceKinds)).default([...resourceKinds]),
   mesh: meshBlockSchema.optional(),
-  mesh_observation_retention: durationSchema(3_600_000).default(30 * 86_400_000),
+  mesh_observation_retention: durationSchema(3_600_000).default(35 * 86_400_000),
   // The rest are settings of spire-controller-manager.
   ignore_namespaces: z.array(z.string()).default(['kube-system', 'kube-public', 'spire-system']),
   class_name: z.string().default(''),

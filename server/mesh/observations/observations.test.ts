@@ -72,8 +72,8 @@ test('observations survive a database outage, and are pruned after the retention
       Promise.reject(new Error('down')),
     );
     for (const [port, ageMs] of [
-      [1, 31 * dayMs],
-      [2, 29 * dayMs],
+      [1, 36 * dayMs],
+      [2, 34 * dayMs],
       [3, -99 * dayMs],
     ] as const)
       mesh.report('uid-n1', { ...webToOrders({ port }), last_seen_ms: clock.now() - ageMs });
