@@ -50,7 +50,7 @@ export function findClusterServer(choice: ClusterChoice, io: CliIo): Server {
           streams,
         );
       } catch (error) {
-        const isReading = /^mesh (status|connections|explain|policy)\b/.test(words.join(' '));
+        const isReading = /^mesh (status|connections|explain|prove|policy)\b/.test(words.join(' '));
         if (!hasCode(error, 'PERMISSION_DENIED')) throw error;
         if (!isReading)
           throw new SpiffeError(

@@ -59,7 +59,7 @@ suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000
   /** Applies a policy, and waits for it with the manual's command. */
   async function allowOnly(serviceAccount: string): Promise<void> {
     await sigil.cluster.apply(enforcingPolicy('shop/orders', { serviceAccount }));
-    const commands = readPage('docs/mesh-policy.md').commandsOf('Three steps').join('');
+    const commands = readPage('docs/mesh-policy.md').commandsOf('The resource').join('');
     await sh(/^kubectl .* wait .*/m.exec(commands)?.[0] ?? assert.fail(commands));
   }
 

@@ -28,6 +28,7 @@ export const querySpecSchema = z.object({
   from: name,
   to: name,
   workloads: z.boolean().default(false),
+  complete: z.boolean().optional(),
   windowMs: z.int().min(0).default(0),
   policies: z
     .string()

@@ -589,6 +589,11 @@ export namespace sigil {
          * MeshPolicy and ClusterMeshPolicy objects in JSON.
          */
         policies: string[];
+        /**
+         * Judges as if the installed policies that `policies` lacks were deleted: the MeshPolicies of
+         * each namespace that has one in `policies`, and the ClusterMeshPolicies if it has one of those.
+         */
+        complete: boolean;
         static encode(message: Init<CheckPoliciesRequest>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): CheckPoliciesRequest;
       }
@@ -601,6 +606,10 @@ export namespace sigil {
         cut_off_total: number;
         warnings: string[];
         coverage: sigil.server.v1.ObservationCoverage[];
+        /**
+         * Repeats the request's field, which a server or a MeshQuery CRD before 0.6 ignores.
+         */
+        complete: boolean;
         static encode(message: Init<CheckPoliciesResponse>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): CheckPoliciesResponse;
       }

@@ -4038,6 +4038,7 @@ export const sigil = $root.sigil = (() => {
                 CheckPoliciesRequest.prototype.namespace = "";
                 CheckPoliciesRequest.prototype.window_ms = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
                 CheckPoliciesRequest.prototype.policies = $util.emptyArray;
+                CheckPoliciesRequest.prototype.complete = false;
 
                 CheckPoliciesRequest.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -4055,6 +4056,8 @@ export const sigil = $root.sigil = (() => {
                     if (message.policies != null && message.policies.length)
                         for (let i = 0; i < message.policies.length; ++i)
                             writer.uint32(34).string(message.policies[i]);
+                    if (message.complete != null && $Object.hasOwnProperty.call(message, "complete") && message.complete !== false)
+                        writer.uint32(40).bool(message.complete);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -4123,6 +4126,15 @@ export const sigil = $root.sigil = (() => {
                                 message.policies.push(reader.stringVerify());
                                 continue;
                             }
+                        case 5: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.complete = value;
+                                else
+                                    delete message.complete;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -4159,6 +4171,7 @@ export const sigil = $root.sigil = (() => {
                 CheckPoliciesResponse.prototype.cut_off_total = 0;
                 CheckPoliciesResponse.prototype.warnings = $util.emptyArray;
                 CheckPoliciesResponse.prototype.coverage = $util.emptyArray;
+                CheckPoliciesResponse.prototype.complete = false;
 
                 CheckPoliciesResponse.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -4178,6 +4191,8 @@ export const sigil = $root.sigil = (() => {
                     if (message.coverage != null && message.coverage.length)
                         for (let i = 0; i < message.coverage.length; ++i)
                             $root.sigil.server.v1.ObservationCoverage.encode(message.coverage[i], writer.uint32(34).fork(), _depth + 1).ldelim();
+                    if (message.complete != null && $Object.hasOwnProperty.call(message, "complete") && message.complete !== false)
+                        writer.uint32(40).bool(message.complete);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -4242,6 +4257,15 @@ export const sigil = $root.sigil = (() => {
                                 if (!(message.coverage && message.coverage.length))
                                     message.coverage = [];
                                 message.coverage.push($root.sigil.server.v1.ObservationCoverage.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.complete = value;
+                                else
+                                    delete message.complete;
                                 continue;
                             }
                         }

@@ -13,7 +13,6 @@ import type { TableUpdater } from './table-updater.ts';
 export interface MeshView extends ReportInput {
   readonly name: string;
   readonly log: Logger;
-  readonly isKubernetes: boolean;
   readonly objects: ObjectsView;
   readonly observations: ObservationsView & { readonly size: number; readonly isLoaded: boolean };
   readonly sidecars: Omit<SidecarStates, 'record' | 'changedNamespaces'>;

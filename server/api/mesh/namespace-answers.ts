@@ -54,7 +54,7 @@ function* teamReport(
     }
     case 'ExplainCall':
       return meshService[method].response
-        .encode(yield* explainFor(input, namespace, spec))
+        .encode(yield* explainFor(input, namespace, spec, signal))
         .finish();
     case 'SuggestPolicies':
       return meshService[method].response
@@ -67,19 +67,28 @@ function* teamReport(
   }
 }
 
-function explainFor(input: ReportInput, namespace: string, { from, to }: QuerySpec) {
+function explainFor(
+  input: ReportInput,
+  namespace: string,
+  { from, to }: QuerySpec,
+  signal: AbortSignal,
+) {
   const [isFromOwn, isToOwn] = [from, to].map((key) => namespaceOf(key) === namespace);
   const isFromKnown = isFromOwn || findPodsNamed(input, from).length > 0;
   const isToKnown =
     isToOwn || input.objects.services.has(to) || findPodsNamed(input, to).length > 0;
-  if ((isFromOwn || isToOwn) && isFromKnown && isToKnown) return explain(input, from, to);
+  if ((isFromOwn || isToOwn) && isFromKnown && isToKnown) return explain(input, from, to, signal);
   throw new SpiffeError(
     'PERMISSION_DENIED',
     `with the rights of namespace ${namespace}, one end must be in it, and the other must be running and have an observed call with it; see "sigil connections"`,
   );
 }
 
-function* checkFor(input: ReportInput, namespace: string, { policies, windowMs }: QuerySpec) {
+function* checkFor(
+  input: ReportInput,
+  namespace: string,
+  { policies, windowMs, complete }: QuerySpec,
+) {
   const drafts = yield* parseDrafts(policies.split('\n'), namespace);
   const other = drafts.find((draft) => draft.namespace !== namespace);
   if (other !== undefined)
@@ -100,7 +109,7 @@ function* checkFor(input: ReportInput, namespace: string, { policies, windowMs }
       'INVALID_ARGUMENT',
       `a query takes at most ${maxDrafts} policies, with ${maxWideCallers} callers that are whole namespaces`,
     );
-  return yield* check(input, windowMs, drafts);
+  return yield* check(input, windowMs, drafts, complete);
 }
 
 function* statusFor(input: ReportInput, namespace: string) {

@@ -4,13 +4,16 @@ import { serveStream, serveUnary } from '../../../common/rpc/serve.ts';
 import { meshService } from '../../../common/rpc/services/server-mesh.ts';
 import type { MeshView } from '../../mesh/mesh-view.ts';
 import type { Pod, Service } from '../../mesh/model/facts.ts';
+import { withoutRelease } from '../../mesh/model/lasting-labels.ts';
 import { knownConnections, workloadConnections } from '../../mesh/observations/connections.ts';
 import { isReporting } from '../../mesh/observations/coverage.ts';
-import { namespaceOf } from '../../mesh/observations/fact.ts';
+import { namespaceOf, stableName } from '../../mesh/observations/fact.ts';
+import { readScopes } from '../../mesh/policy/advice-scopes.ts';
 import { blockHint, blocksAround } from '../../mesh/policy/blocks.ts';
 import { explainWithPolicies } from '../../mesh/policy/explain-policies.ts';
-import { judgeConnection } from '../../mesh/policy/verdict.ts';
+import { judgeConnection, type Scopes } from '../../mesh/policy/verdict.ts';
 import type { Connection } from '../../mesh/report/connection-log.ts';
+import { describeEnded } from '../../mesh/report/ended-workload.ts';
 import { checkNamespace } from '../../mesh/report/namespace-check.ts';
 import { dependencyFindings } from '../../mesh/report/namespace-findings.ts';
 import { podMessages } from '../../mesh/report/pod-messages.ts';
@@ -56,7 +59,13 @@ export function meshOperatorMethods(meshes: readonly MeshView[]): readonly Serve
     }),
     serveUnary(meshService.ExplainCall, async ({ cluster, from, to }, { signal }) => {
       const mesh = await chooseMesh(meshes, cluster);
-      return answer(mesh, 'ExplainCall', namespaceOf(from), signal, explain(mesh, from, to));
+      return answer(
+        mesh,
+        'ExplainCall',
+        namespaceOf(from),
+        signal,
+        explain(mesh, from, to, signal),
+      );
     }),
     serveUnary(meshService.CheckNamespace, async ({ cluster, namespace }, { signal }) => {
       const mesh = await chooseMesh(meshes, cluster);
@@ -91,40 +100,53 @@ export function* listConnections(mesh: ReportInput, namespace: string, workloads
   return yield* withVerdicts(mesh, all);
 }
 
-export function* explain(mesh: ReportInput, from: string, to: string) {
+export function* explain(mesh: ReportInput, from: string, to: string, signal: AbortSignal) {
   const { objects } = mesh;
-  const callers = podsNamed(mesh, 'from', from);
+  const callers = yield* podsNamed(mesh, 'from', from, to);
   const service = objects.services.get(to);
   const called: readonly [Pod | Service, ...Pod[]] =
     service === undefined
-      ? podsNamed(mesh, 'to', to)
+      ? yield* podsNamed(mesh, 'to', to, from)
       : [service, ...objects.podsOf(service), ...mesh.builder.workloadsOf(service)];
   const { seen, ...caveats } = yield* seenBetween(mesh, callers, called, mesh.clock.now());
+  const target = yield* withSeenPorts(mesh, called[0], seen);
+  const verdicts = explainWithPolicies(mesh, callers[0], target);
+  const needsAdvice = verdicts.some(({ policies }) =>
+    policies.some(({ outcome }) => outcome !== 'allowed'),
+  );
+  if (!needsAdvice) return { verdicts, seen: yield* withVerdicts(mesh, seen), ...caveats };
+  const workloads = called.flatMap((one) => (one.kind === 'pod' ? one.workload : []));
+  const scopes = yield* readScopes(mesh, target.namespace, workloads, signal);
   return {
-    verdicts: explainWithPolicies(mesh, callers[0], yield* withSeenPorts(mesh, called[0], seen)),
-    seen: yield* withVerdicts(mesh, seen),
+    verdicts: explainWithPolicies(mesh, callers[0], target, undefined, scopes),
+    seen: yield* withVerdicts(mesh, seen, scopes),
     ...caveats,
   };
 }
 
-/** A MeshWorkload need not declare its ports, so those that anybody has called count too. */
+/** A MeshWorkload or a pod without a Service need not declare its ports, so those that were called count too. */
 function* withSeenPorts(
   mesh: ReportInput,
   to: Pod | Service,
   seen: readonly Connection[],
 ): Steps<Pod | Service> {
-  if (to.kind === 'service' || !to.isExternal) return to;
+  if (to.kind === 'service') return to;
+  if (!to.isExternal && to.ports.length + mesh.objects.servicesOf(to).length > 0) return to;
   const accepted = yield* workloadConnections(
     mesh,
     to.namespace,
     (one) => one.to.workload === to.workload && one.outcome === 'mtls',
   );
   const ports = new Set([...to.ports, ...seen, ...accepted].map(({ port }) => port));
+  if (ports.size === 0) return to;
   return { ...to, ports: [...ports].map((port) => ({ name: '', port })) };
 }
 
-function withVerdicts(mesh: ReportInput, connections: readonly Connection[]) {
-  return mapSteps(connections, (one) => ({ policy: judgeConnection(mesh, one) ?? null, ...one }));
+function withVerdicts(mesh: ReportInput, connections: readonly Connection[], scopes?: Scopes) {
+  return mapSteps(connections, (one) => ({
+    policy: judgeConnection(mesh, one, scopes) ?? null,
+    ...one,
+  }));
 }
 
 /** Returns the pod `NAMESPACE/NAME`, or else the pods of the workload with this name, newest first. */
@@ -132,19 +154,29 @@ export function findPodsNamed({ objects }: ReportInput, key: string): Pod[] {
   const named = objects.pods.get(key);
   if (named !== undefined) return [named];
   const namespace = namespaceOf(key);
+  const name = key.slice(namespace.length);
+  const isNamed = ({ workload, labels }: Pod) =>
+    workload.endsWith(name) ||
+    stableName(workload).endsWith(name) ||
+    workload === withoutRelease(`${namespace}/ReplicaSet${name}`, labels);
   return [...objects.podsByNamespace.of(namespace)]
-    .filter((pod) => !pod.isTerminating && pod.workload.endsWith(key.slice(namespace.length)))
+    .filter((pod) => !pod.isTerminating && isNamed(pod))
     .sort((a, b) => b.createdMs - a.createdMs || (a.key < b.key ? -1 : 1));
 }
 
-function podsNamed(mesh: ReportInput, field: string, key: string): [Pod, ...Pod[]] {
+function* podsNamed(
+  mesh: ReportInput,
+  field: 'from' | 'to',
+  key: string,
+  other: string,
+): Steps<[Pod, ...Pod[]]> {
   if (!/^[^/]{1,63}\/[^/]{1,253}$/.test(key))
     throw new SpiffeError('INVALID_ARGUMENT', `${field} must be NAMESPACE/NAME`);
   const [first, ...others] = findPodsNamed(mesh, key);
-  if (first === undefined)
-    throw new SpiffeError(
-      'NOT_FOUND',
-      `${field}: no running pod or workload is named ${JSON.stringify(key)}${blockHint(mesh, key)}`,
-    );
-  return [first, ...others];
+  if (first !== undefined) return [first, ...others];
+  const ended = yield* describeEnded(mesh, field, key, other);
+  throw new SpiffeError(
+    'NOT_FOUND',
+    `${field}: no running pod or workload is named ${JSON.stringify(key)}${blockHint(mesh, key)}${ended === undefined ? '' : `; ${ended}`}`,
+  );
 }

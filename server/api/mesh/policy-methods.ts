@@ -6,6 +6,7 @@ import { meshService } from '../../../common/rpc/services/server-mesh.ts';
 import { policyApiVersion, readPolicy, type MeshPolicy } from '../../../mesh/policy/resource.ts';
 import type { MeshView } from '../../mesh/mesh-view.ts';
 import { namespaceGaps, watchedSinceMs, type Gap } from '../../mesh/observations/coverage.ts';
+import { findApiRefusal } from '../../mesh/policy/api-limits.ts';
 import { checkDrafts } from '../../mesh/policy/check-drafts.ts';
 import { enforcementReport } from '../../mesh/policy/enforcement-report.ts';
 import { suggestPolicies, type SuggestOptions } from '../../mesh/policy/suggest.ts';
@@ -45,12 +46,14 @@ function* checkFile(
     readonly policies: readonly string[];
     readonly namespace: string;
     readonly window_ms: number;
+    readonly complete: boolean;
   },
 ) {
   return yield* check(
     mesh,
     request.window_ms,
-    yield* parseDrafts(request.policies, request.namespace),
+    yield* parseDrafts(request.policies, request.namespace, mesh.isKubernetes),
+    request.complete,
   );
 }
 
@@ -67,11 +70,17 @@ export function* suggest(
   };
 }
 
-export function* check(mesh: ReportInput, windowMs: number, drafts: readonly MeshPolicy[]) {
+export function* check(
+  mesh: ReportInput,
+  windowMs: number,
+  drafts: readonly MeshPolicy[],
+  isComplete = false,
+) {
   const sinceMs = startOfWindow(mesh, windowMs);
   for (const { namespace } of drafts) if (namespace !== '') checkNamespaceExists(mesh, namespace);
-  const { namespaces, cutOff, warnings } = yield* checkDrafts(mesh, drafts, sinceMs);
+  const { namespaces, cutOff, warnings } = yield* checkDrafts(mesh, drafts, sinceMs, isComplete);
   return {
+    complete: isComplete,
     cut_off: cutOff.slice(0, maxListed),
     cut_off_total: cutOff.length,
     warnings: warnings.slice(0, maxListed),
@@ -102,15 +111,23 @@ function coverageOf(
   };
 }
 
-/** Parses draft policies. Throws INVALID_ARGUMENT if one has any error. */
+/** Parses draft policies. Throws INVALID_ARGUMENT if one has any error, or the API server would refuse it. */
 export function parseDrafts(
   texts: readonly string[],
   defaultNamespace: string,
+  isKubernetes = true,
 ): Steps<MeshPolicy[]> {
-  return mapSteps(texts.entries(), ([index, json]) => parseDraft(json, index, defaultNamespace));
+  return mapSteps(texts.entries(), ([index, json]) =>
+    parseDraft(json, index, defaultNamespace, isKubernetes),
+  );
 }
 
-function parseDraft(json: string, index: number, defaultNamespace: string): MeshPolicy {
+function parseDraft(
+  json: string,
+  index: number,
+  defaultNamespace: string,
+  isKubernetes: boolean,
+): MeshPolicy {
   try {
     const { data, error } = draftSchema.safeParse(JSON.parse(json));
     if (data === undefined)
@@ -126,6 +143,9 @@ function parseDraft(json: string, index: number, defaultNamespace: string): Mesh
       spec: data.spec,
     });
     if (policy.errors.length > 0) throw new Error(policy.errors.join('. '));
+    const refusal = isKubernetes ? findApiRefusal(data) : undefined;
+    if (refusal !== undefined)
+      throw new Error(`${refusal}; the API server would refuse the policy`);
     return policy;
   } catch (cause) {
     throw new SpiffeError('INVALID_ARGUMENT', `policy ${index + 1}: ${messageOf(cause)}`);
@@ -135,7 +155,7 @@ function parseDraft(json: string, index: number, defaultNamespace: string): Mesh
 const draftSchema = z.object({
   apiVersion: z.literal(policyApiVersion),
   kind: z.string().optional(),
-  metadata: z.object({ name: z.string().min(1), namespace: z.string().optional() }),
+  metadata: z.looseObject({ name: z.string().min(1), namespace: z.string().optional() }),
   spec: z.record(z.string(), z.unknown()),
 });
 

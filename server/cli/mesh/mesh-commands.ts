@@ -136,7 +136,8 @@ const prove = defineCommand({
         );
       await withProgress(io, (show) => {
         show(`${Math.ceil((endMs - clock.monotonic()) / 1000)} s left: ${objection}`);
-        return clock.sleep(1_000, signal);
+        // A namespace gets eight answers to queries in 10 seconds.
+        return clock.sleep('meshClient' in io ? 2_000 : 1_000, signal);
       });
     }
   },

@@ -55,6 +55,7 @@ const check = defineCommand({
       'A YAML or JSON file with policies of either kind; - is standard input; repeatable',
     ),
     namespace: stringFlag('The namespace of policies that name none'),
+    complete: booleanFlag('Judge as if the installed policies that the files lack were deleted'),
     failOnGaps: booleanFlag(
       'Also fail if calls may be missing from the observations, or cannot be judged',
     ),
@@ -66,6 +67,11 @@ const check = defineCommand({
     const answer = await withMesh(flags, io, (client) =>
       client.call(meshService.CheckPolicies, request),
     );
+    if (flags.complete && !answer.complete)
+      throw new SpiffeError(
+        'FAILED_PRECONDITION',
+        '-complete needs a server and CRDs of version 0.6 or later',
+      );
     const { cut_off: cutOff, cut_off_total: total, warnings, coverage } = answer;
     const failsOnGaps = flags.failOnGaps && coverage.some(({ gaps }) => gaps.length > 0);
     const lines = [

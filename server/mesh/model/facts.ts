@@ -2,6 +2,7 @@ import type { KubeObject, Labels } from '../../../common/kube/kube-object.ts';
 import { sidecar, type MeshMode, type PortRange } from '../../../mesh/sidecar/sidecar.ts';
 import { findExternal } from '../../cluster/manifest-objects.ts';
 import { ownerOf } from '../../registrar/templates/template-data.ts';
+import { redirectContainerName } from '../../../mesh/webhook/containers.ts';
 import {
   findConflict,
   findExemption,
@@ -17,6 +18,7 @@ import {
   type PodObject,
   type SidecarRecord,
 } from '../../../mesh/webhook/pod-spec.ts';
+import { withoutRelease } from './lasting-labels.ts';
 
 export interface MeshNamespace {
   readonly mode: MeshMode | undefined;
@@ -54,6 +56,8 @@ export interface Pod {
   readonly isReady: boolean;
   readonly isTerminating: boolean;
   readonly sidecar: (SidecarRecord & { readonly hasStarted: boolean }) | undefined;
+  /** Why the kubelet does not run the sidecar, if the pod's status says so. */
+  readonly sidecarFailure: string | undefined;
   readonly exemption: string | undefined;
   readonly conflict: Conflict | undefined;
   readonly blocked: BlockedStart | undefined;
@@ -86,6 +90,8 @@ export interface Service {
   readonly pooledPorts: readonly number[];
   readonly unknownPooledPorts: readonly string[];
   readonly nodePorts: readonly number[];
+  /** True if it also leads to pods that are not ready. */
+  readonly publishesUnready: boolean;
   /** External IPs, and the addresses or host names of its load balancer. Anybody can claim these, so only reports use them. */
   readonly externalAddresses: readonly string[];
   /** The pods' ports that its annotation `prometheus.io/scrape` asks to scrape. */
@@ -134,7 +140,14 @@ interface PodStatus {
 interface ContainerStatus {
   readonly name: string;
   readonly started?: boolean;
-  readonly state?: { readonly running?: { readonly startedAt?: string } };
+  readonly state?: ContainerState;
+  readonly lastState?: ContainerState;
+}
+
+interface ContainerState {
+  readonly running?: { readonly startedAt?: string };
+  readonly waiting?: { readonly reason?: string };
+  readonly terminated?: { readonly reason?: string; readonly exitCode?: number };
 }
 
 export function readPod(key: string, object: KubeObject): Pod | undefined {
@@ -158,13 +171,14 @@ export function readPod(key: string, object: KubeObject): Pod | undefined {
   const hasStarted = initContainerStatuses.some(
     ({ name, started }) => name === sidecar.container && started === true,
   );
+  const workload = [namespace, ...[owner.Kind, owner.Name].map(nameSegment)].join('/');
   return {
     kind: 'pod',
     key,
     uid,
     namespace,
     labels,
-    workload: [namespace, ...[owner.Kind, owner.Name].map(nameSegment)].join('/'),
+    workload: withoutRelease(workload, labels),
     account: `${namespace}/${spec.serviceAccountName ?? 'default'}`,
     node: spec.nodeName ?? '',
     createdMs: Date.parse(creationTimestamp) || 0,
@@ -184,10 +198,28 @@ export function readPod(key: string, object: KubeObject): Pod | undefined {
     isReady: conditions.some(({ type, status }) => type === 'Ready' && status === 'True'),
     isTerminating: deletionTimestamp !== undefined,
     sidecar: record && { ...record, originals: {}, hasStarted },
+    sidecarFailure: hasStarted ? undefined : initContainerStatuses.map(findFailure).find(Boolean),
     exemption: findExemption(object),
     conflict: findConflict(object),
     blocked: hasStarted ? undefined : findBlockedStart(object),
   };
+}
+
+/** Returns why the sidecar, or the container that sets its rules, does not run. */
+function findFailure({ name, state, lastState }: ContainerStatus): string | undefined {
+  if (name !== sidecar.container && name !== redirectContainerName) return undefined;
+  const waiting = nameSegment(state?.waiting?.reason ?? '');
+  if (waiting.includes('Image'))
+    return `container ${name} cannot get its image (${waiting}); see the pod's events`;
+  if (waiting.endsWith('Error'))
+    return `container ${name} cannot start (${waiting}); see the pod's events`;
+  const { reason = 'Error', exitCode = 0 } = state?.terminated ?? lastState?.terminated ?? {};
+  if (exitCode === 0) return undefined;
+  if (reason === 'OOMKilled')
+    return `container ${name} was killed for lack of memory (OOMKilled); raise its memory limit`;
+  // The kubelet also stops a sidecar that fails its startup probe, which has other causes.
+  if (waiting !== 'CrashLoopBackOff' || exitCode > 128) return undefined;
+  return `container ${name} exited with code ${exitCode} (CrashLoopBackOff); see its log`;
 }
 
 function findBlockedStart({ metadata, status = {} }: KubeObject): BlockedStart | undefined {
@@ -218,6 +250,7 @@ interface ServiceSpec {
   readonly selector?: Labels;
   readonly clusterIPs?: readonly string[];
   readonly externalIPs?: readonly string[];
+  readonly publishNotReadyAddresses?: boolean;
   readonly ports?: readonly {
     readonly name?: string;
     readonly appProtocol?: string;
@@ -241,6 +274,7 @@ export function readService(key: string, { metadata, spec, status }: KubeObject)
     selector = {},
     clusterIPs = [],
     externalIPs = [],
+    publishNotReadyAddresses = false,
     ports = [],
   }: ServiceSpec = spec ?? {};
   const { loadBalancer: { ingress = [] } = {} }: ServiceStatus = status ?? {};
@@ -280,6 +314,7 @@ export function readService(key: string, { metadata, spec, status }: KubeObject)
     nodePorts: ports.flatMap(({ protocol = 'TCP', nodePort }) =>
       protocol === 'TCP' ? (nodePort ?? []) : [],
     ),
+    publishesUnready: publishNotReadyAddresses,
     externalAddresses: [
       ...externalIPs,
       ...ingress.flatMap(({ ip, hostname }) => ip ?? hostname ?? []),

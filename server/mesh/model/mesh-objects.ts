@@ -7,6 +7,7 @@ import { findOldNode } from '../../../mesh/webhook/old-nodes.ts';
 import type { Kind } from '../../cluster/kinds.ts';
 import { Groups } from '../../cluster/groups.ts';
 import { findRarestLabels } from '../../cluster/label-index.ts';
+import { EndedPods } from './ended-pods.ts';
 import {
   readNamespace,
   readPod,
@@ -55,6 +56,7 @@ export class MeshObjects {
     addresses: new Set<string>(),
     workloads: new Set<string>(),
   };
+  readonly #ended = new EndedPods();
   readonly #ids = new Map<string, readonly string[]>();
   readonly #subjectsById = new Groups<string>();
   readonly #byAddress = new Groups<Pod | Service>();
@@ -79,10 +81,7 @@ export class MeshObjects {
 
   /** Stores the current version of an object; undefined means that it was deleted. */
   set(kind: Kind, key: string, object: KubeObject | undefined): void {
-    if (kind === 'Pod')
-      replace(this.pods, key, object && readPod(key, object), (verb, pod) =>
-        this.#indexPod(verb, pod),
-      );
+    if (kind === 'Pod') this.#setPod(key, object && readPod(key, object));
     else if (kind === 'Service')
       replace(this.services, key, object && readService(key, object), (verb, service) =>
         this.#indexService(verb, service),
@@ -169,11 +168,23 @@ export class MeshObjects {
     return [...this.#byAddress.of(address)].sort((a, b) => rank(a) - rank(b)).at(-1);
   }
 
+  /** Returns the ended pod that had this address and this SPIFFE ID. */
+  findEnded(address: string, id: string): Pod | undefined {
+    const pod = this.#ended.find(address);
+    return pod && this.idsOf(pod).includes(id) ? pod : undefined;
+  }
+
   /** Returns the Service that a call reaches through an external address or, at any address, a node port. */
   findExposed(address: string, port: number): Service | undefined {
     const [atNodePort] = this.#exposed.of(String(port));
     const hasPort = ({ ports }: Service) => ports.some((one) => one.port === port);
     return this.#exposed.of(address).values().find(hasPort) ?? atNodePort;
+  }
+
+  #setPod(key: string, pod: Pod | undefined): void {
+    const before = this.pods.get(key);
+    if (before !== undefined && pod === undefined) this.#ended.add(before);
+    replace(this.pods, key, pod, (verb, changed) => this.#indexPod(verb, changed));
   }
 
   #podsOfSubject(subject: string): Iterable<Pod> {

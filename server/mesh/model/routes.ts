@@ -31,6 +31,8 @@ export interface Route {
   readonly owner: Pod | Service | undefined;
   readonly backends: readonly Backend[];
   readonly decision: Decision;
+  /** True in a team's report on another namespace, where `backends` may lack some. */
+  readonly isPartial?: boolean;
 }
 
 /** Returns the routes of a Service's own addresses. `policies` are the enforcing policies of the Service's namespace. */

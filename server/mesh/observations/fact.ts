@@ -20,6 +20,8 @@ export type Fact =
       readonly workload: string;
       readonly labels: Labels;
       readonly httpPorts: readonly number[];
+      /** The keys of the labels that have differed between its pods, or changed. */
+      readonly changedLabels?: readonly string[];
     }
   /** A limit was reached, and connections of the workload were dropped. */
   | { readonly kind: 'overflow'; readonly workload: string }

@@ -1,5 +1,8 @@
 import { networkContains } from '../../../mesh/policy/networks.ts';
+import { lastingLabels } from '../model/lasting-labels.ts';
 import type { Fact } from './fact.ts';
+
+type WorkloadFact = Extract<Fact, { kind: 'workload' }>;
 
 interface Dated {
   readonly fact: Fact;
@@ -11,6 +14,8 @@ interface Dated {
  * the addresses of the others too. Those from before `sinceMs` are dropped.
  */
 export function mergeSightings(known: Dated, next: Dated, sinceMs: number): Dated {
+  if (known.fact.kind === 'workload' && next.fact.kind === 'workload')
+    return { ...next, fact: withChangedLabels(known.fact, next.fact) };
   if (known.fact.kind !== 'connection' || next.fact.kind !== 'connection') return next;
   // An agent repeats its totals to each new server, whose policies may have changed since.
   const { requestRules } = next.lastMs > known.lastMs ? next.fact : known.fact;
@@ -57,3 +62,16 @@ function findNearest(networks: readonly string[], address: string): [string, str
 }
 
 const maxNetworks = 8;
+
+/** A row has the labels of one pod, but a selector must leave out those that other pods lacked. */
+function withChangedLabels(known: WorkloadFact, next: WorkloadFact): WorkloadFact {
+  const changed = new Set(known.changedLabels);
+  if (known.labels !== next.labels) {
+    for (const [key] of lastingLabels(next.workload, { ...known.labels, ...next.labels }))
+      if (known.labels[key] !== next.labels[key]) changed.add(key);
+  }
+  if (changed.size === 0) return next;
+  return { ...next, changedLabels: [...changed].slice(-maxChangedLabels) };
+}
+
+const maxChangedLabels = 32;

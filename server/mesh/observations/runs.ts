@@ -1,19 +1,13 @@
 // A run is a workload that gets a new name each time, such as a bare pod or a Job. The runs of one
 // program have the same lasting labels, and a policy is written for those.
 import type { Labels } from '../../../common/kube/kube-object.ts';
+import { lastingLabels } from '../model/lasting-labels.ts';
 import type { Steps } from '../report/steps.ts';
 import { edgeOf, sharedName, stableName, type Observation } from './fact.ts';
 
-/** Returns the labels that belong neither to one pod nor to one run or release, sorted by key. */
-export function lastingLabels(labels: Labels): [key: string, value: string][] {
-  return Object.entries(labels)
-    .filter(([key]) => !changingLabel.test(key))
-    .sort(([a], [b]) => (a < b ? -1 : 1));
-}
-
 /** Returns a key that the runs of one program share. Without lasting labels, a run stands alone. */
 export function programOf(workload: string, labels: Labels): string {
-  const lasting = lastingLabels(labels);
+  const lasting = lastingLabels(workload, labels);
   if (lasting.length === 0) return workload;
   return `${workload.slice(0, workload.lastIndexOf('/'))} ${JSON.stringify(lasting)}`;
 }
@@ -60,5 +54,3 @@ export function* findRepeatedRuns(
 
 /** Enough to keep apart a few Jobs with fixed names, which a policy can select by `job-name`. */
 const keptRuns = 16;
-const changingLabel =
-  /(^|\/)(chart|controller-uid|job-name|job-completion-index|pod-name|pod-index|pod-template-generation)$|(^|[-_./])(hash|version|revision|commit|build|sha|tag)$/;

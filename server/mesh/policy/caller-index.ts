@@ -9,6 +9,7 @@ import { agentPrefixOf } from '../../../mesh/access/pod-access.ts';
 import { networkCallerPrefix, plaintextCaller } from '../../../mesh/policy/decision.ts';
 import type { PolicyCaller } from '../../../mesh/policy/resource.ts';
 import type { ClusterRegistrar } from '../../registrar/cluster-registrar.ts';
+import { accountData } from '../../registrar/templates/template-data.ts';
 import { Groups } from '../../cluster/groups.ts';
 import type { Pod } from '../model/facts.ts';
 
@@ -150,7 +151,7 @@ export class CallerIndex {
   /** Returns how a policy in `namespace` names a caller: by service account, if exactly one has the SPIFFE ID. */
   callerFor(id: string, namespace: string): PolicyCaller {
     if (id === plaintextCaller) return { plaintext: true };
-    const [account, other] = new Set(
+    const [account = this.#findFormerAccount(id), other] = new Set(
       this.#byId
         .of(id)
         .values()
@@ -159,6 +160,15 @@ export class CallerIndex {
     if (account === undefined || other !== undefined) return { spiffeID: id };
     const [own = '', serviceAccount = ''] = account.split('/');
     return own === namespace ? { serviceAccount } : { serviceAccount, namespace: own };
+  }
+
+  /** Returns the account that would get a SPIFFE ID which no entry has now, as after a job has ended. */
+  #findFormerAccount(id: string): string | undefined {
+    const { settings, entries } = this.#registration;
+    const [, namespace, name] = /\/ns\/([-a-z\d]+)\/sa\/([-a-z\d.]+)$/.exec(id) ?? [];
+    if (namespace === undefined || name === undefined || entries.hasSpiffeId(id)) return undefined;
+    const rendered = settings.accountId?.render(accountData(settings, namespace, name));
+    return rendered === id ? `${namespace}/${name}` : undefined;
   }
 
   #index(verb: 'add' | 'delete', registered: Registered): void {

@@ -5,8 +5,16 @@ import { policyName } from './policy-set.ts';
 import { inNamespace, resolvePolicy } from './resolve-policy.ts';
 import type { JudgedMesh } from './verdict.ts';
 
-/** Checks the policies of a file, of either kind, in each namespace that they concern. */
-export function* checkDrafts(mesh: JudgedMesh, given: readonly MeshPolicy[], sinceMs: number) {
+/**
+ * Checks the policies of a file, of either kind, in each namespace that they concern. If
+ * `isComplete`, they also replace the other policies of their kinds and namespaces.
+ */
+export function* checkDrafts(
+  mesh: JudgedMesh,
+  given: readonly MeshPolicy[],
+  sinceMs: number,
+  isComplete: boolean,
+) {
   const { callers, objects, policies } = mesh;
   // Keep the last of two policies with the same name, as kubectl would.
   const drafts = [...new Map(given.map((one) => [`${one.namespace}/${one.name}`, one])).values()];
@@ -22,6 +30,12 @@ export function* checkDrafts(mesh: JudgedMesh, given: readonly MeshPolicy[], sin
       : [...callers.namespacesMatching(selector), ...policies.selectedBy(name)].filter(isInMesh),
   );
   const clusterWide = drafts.filter(({ namespace }) => namespace === '').map(({ name }) => name);
+  const pruned =
+    isComplete && clusterWide.length > 0 ? policies.definedIn('').map(({ name }) => name) : [];
+  concerned.push(
+    ...(yield* mapSteps(pruned, (name) => policies.selectedBy(name).filter(isInMesh))),
+  );
+  const withdrawn = new Set([...clusterWide, ...pruned]);
   const effective = new Set<string>();
   const shared = Map.groupBy(
     yield* mapSteps(drafts, (draft) => ({ draft, policy: resolvePolicy(draft, callers) })),
@@ -36,7 +50,10 @@ export function* checkDrafts(mesh: JudgedMesh, given: readonly MeshPolicy[], sin
       [...ofCluster, ...(shared.get(namespace) ?? [])],
       ({ draft, policy }) => inNamespace(draft, policy, namespace, callers),
     );
-    const check = yield* checkPolicies(mesh, namespace, resolved, sinceMs, clusterWide);
+    const check = yield* checkPolicies(mesh, namespace, resolved, sinceMs, {
+      withdrawn,
+      prunesNamespace: isComplete && shared.has(namespace),
+    });
     for (const policy of check.effective) effective.add(policyName(policy, namespace));
     checks.push({ namespace, ...check });
   }

@@ -1,6 +1,8 @@
 import { asEnforcing } from '../../../mesh/access/pod-access.ts';
 import { hasRequestRules } from '../../../mesh/policy/decision.ts';
+import { edgeOf } from '../observations/fact.ts';
 import { mapSteps, type Steps } from '../report/steps.ts';
+import { describeAbsent, findAbsentPolicies } from './absent-policies.ts';
 import { checkCalls, type CallCheck } from './check-calls.ts';
 import { findClosedPorts, observedWorkloads } from './observed-workloads.ts';
 import { findMistakes } from './policy-mistakes.ts';
@@ -15,28 +17,35 @@ interface PolicyCheck extends CallCheck {
   readonly effective: readonly Policy[];
 }
 
+/** What applying files does besides adding their policies. */
+interface Files {
+  /** The ClusterMeshPolicies that go: pruned ones, and those whose drafts may select other namespaces. */
+  readonly withdrawn: ReadonlySet<string>;
+  /** True if the MeshPolicies that the files lack go too. */
+  readonly prunesNamespace: boolean;
+}
+
 /**
  * Returns the calls since `sinceMs` that enforcing `drafts` would deny in a namespace. The drafts replace the policies of
- * the same kinds and names. The ClusterMeshPolicies in `withdrawn` go too, because their drafts may select other namespaces.
+ * the same kinds and names. Drafts from `files` may be applied as they are, so their own modes are judged too.
  */
 export function* checkPolicies(
   mesh: JudgedMesh,
   namespace: string,
   drafts: readonly Policy[],
   sinceMs: number,
-  withdrawn: readonly string[] = [],
+  files?: Files,
 ): Steps<PolicyCheck> {
   const before = mesh.policies.of(namespace);
   const nameOf = (policy: Policy) => policyName(policy, namespace);
   const drafted = new Set(drafts.map(nameOf));
   const { others = [], replaced = [] } = Object.groupBy(before, (policy) =>
-    drafted.has(nameOf(policy)) || (policy.isClusterWide && withdrawn.includes(policy.name))
+    drafted.has(nameOf(policy)) ||
+    (policy.isClusterWide ? files?.withdrawn.has(policy.name) : files?.prunesNamespace)
       ? 'replaced'
       : 'others',
   );
-  const after = withinSizeLimit([...asEnforcing(drafts), ...others]).filter(
-    (one) => one.isEnforcing,
-  );
+  const after = enforcingOf([...asEnforcing(drafts), ...others]);
   const workloads = yield* observedWorkloads(mesh, namespace, sinceMs);
   const changed = [...drafts, ...replaced];
   const { cutOff, gaps, warnings } = yield* checkCalls(
@@ -46,6 +55,20 @@ export function* checkPolicies(
   );
 
   const asWritten = [...drafts, ...others];
+  const outcomes = [after];
+  if (files !== undefined && drafts.some(({ isEnforcing }) => !isEnforcing)) {
+    const applied = enforcingOf(asWritten);
+    outcomes.push(applied);
+    const change = { namespace, after: applied, changed, sinceMs };
+    const more = onlyAsWritten({ cutOff, gaps }, yield* checkCalls(mesh, change, workloads));
+    for (const call of more.cutOff) cutOff.push(call);
+    for (const gap of more.gaps) gaps.push(gap);
+  }
+  const absent = new Set<string>();
+  for (const policies of files === undefined ? [] : outcomes)
+    for (const name of yield* findAbsentPolicies(mesh, workloads, policies, drafted))
+      absent.add(name);
+
   const enforcedNow = new Set(replaced.filter(({ isEnforcing }) => isEnforcing).map(nameOf));
   const ofDrafts = yield* mapSteps(drafts, (policy) => {
     const selected = mesh.objects
@@ -78,11 +101,32 @@ export function* checkPolicies(
     cutOff,
     gaps,
     warnings: [
+      ...describeAbsent(absent),
       ...warnings,
       ...ofDrafts.flat(),
       ...ofWorkloads.flat(),
       ...(auditGap ? [`namespace ${namespace}: ${auditGap}`] : []),
     ],
     effective: [...effective],
+  };
+}
+
+function enforcingOf(policies: readonly Policy[]): Policy[] {
+  return withinSizeLimit(policies).filter(({ isEnforcing }) => isEnforcing);
+}
+
+/** Returns the findings for the modes as written that enforcing all drafts does not have. */
+function onlyAsWritten(enforced: Omit<CallCheck, 'warnings'>, written: CallCheck) {
+  const calls = new Set(enforced.cutOff.map(edgeOf));
+  const gaps = new Set(enforced.gaps.map(({ message }) => message));
+  const marked = <T extends { readonly message: string }>(finding: T) => ({
+    ...finding,
+    message: `with the modes as written, ${finding.message}`,
+  });
+  return {
+    cutOff: written.cutOff
+      .filter((call) => !calls.has(edgeOf(call)))
+      .map((call) => ({ ...call, policy: marked(call.policy) })),
+    gaps: written.gaps.filter(({ message }) => !gaps.has(message)).map(marked),
   };
 }

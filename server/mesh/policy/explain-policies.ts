@@ -4,7 +4,7 @@ import type { Pod, Service } from '../model/facts.ts';
 import { explainCall } from '../report/explain-call.ts';
 import { describePorts } from '../report/pod-mesh-status.ts';
 import type { ReportInput } from '../report/report-input.ts';
-import { judgeCall, accessTo } from './verdict.ts';
+import { judgeCall, accessTo, type Scopes } from './verdict.ts';
 
 /**
  * Adds the policy verdicts to each route of a call. A route is `denied` if every pod behind it denies the call.
@@ -15,6 +15,7 @@ export function explainWithPolicies(
   from: Pod,
   to: Pod | Service,
   seen?: Pick<Access, 'port' | 'request'>,
+  scopes?: Scopes,
 ) {
   const [ownId] = mesh.objects.idsOf(from);
   return explainCall(mesh, from, to).map(({ address: called = '', backends, ...path }) => {
@@ -29,14 +30,14 @@ export function explainWithPolicies(
         const where = given === anyPort ? describePorts(open) || 'all ports' : `port ${port}`;
         const request = seen?.port === port ? seen.request : undefined;
         const access = { caller, port, request, address };
-        const verdict = judgeCall(mesh, pod, access);
+        const verdict = judgeCall(mesh, pod, access, undefined, scopes);
         if (verdict === undefined) return undefined;
         // A caller with a sidecar needs mTLS, and not a rule that admits every plaintext client.
         const asMtls =
           caller === plaintextCaller &&
           !['allowed', 'unknown'].includes(verdict.outcome) &&
           ownId !== undefined
-            ? judgeCall(mesh, pod, { ...access, caller: ownId })
+            ? judgeCall(mesh, pod, { ...access, caller: ownId }, undefined, scopes)
             : undefined;
         const message = asMtls
           ? `no rule allows plaintext; remove its cause. With mTLS, the call is ${asMtls.outcome === 'allowed' ? 'allowed' : 'not allowed either:'} ${asMtls.message}`

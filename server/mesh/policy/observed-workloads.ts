@@ -2,6 +2,7 @@ import { PodAccess } from '../../../mesh/access/pod-access.ts';
 import type { ResolvedPolicy } from '../../../mesh/policy/decision.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
 import type { Pod } from '../model/facts.ts';
+import { withoutRelease } from '../model/lasting-labels.ts';
 import { workloadConnections } from '../observations/connections.ts';
 import { stableName, namespaceOf } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
@@ -21,6 +22,8 @@ export interface ObservedWorkload {
   /** Those pods, or else the last one that reported. */
   readonly members: readonly Called[];
   readonly calls: readonly Connection[];
+  /** The keys of the labels that have differed between its pods, or changed. */
+  readonly changedLabels: readonly string[];
 }
 
 /** Returns the workloads of a namespace with their calls since `sinceMs`, sorted by name. */
@@ -37,15 +40,27 @@ export function* observedWorkloads(
       namespaceOf(to.name) === namespace &&
       lastMs >= sinceMs,
   );
-  const calls = yield* groupSteps(accepted, ({ to }) => stableName(to.workload));
+  const storedPodOf = ({ to }: Connection) => findStoredPod(mesh, stableName(to.workload));
+  // Servers before 0.6 stored each release of a ReplicaSet's owner as a workload.
+  const calls = yield* groupSteps(accepted, (call) =>
+    withoutRelease(stableName(call.to.workload), storedPodOf(call)?.labels ?? {}),
+  );
   const meshed = [...mesh.objects.podsByNamespace.of(namespace)].filter(
     ({ sidecar }) => sidecar !== undefined,
   );
   const pods = yield* groupSteps(meshed, ({ workload }) => stableName(workload));
   return yield* mapSteps([...new Set([...pods.keys(), ...calls.keys()])].sort(), (name) => {
-    const last = findStoredPod(mesh, name) ?? { key: name, namespace, labels: {}, sidecar: {} };
+    const [newest] = calls.get(name) ?? [];
+    const stored = findStoredPod(mesh, name) ?? (newest && storedPodOf(newest));
+    const last = stored ?? { key: name, namespace, labels: {}, sidecar: {} };
     const running = pods.get(name);
-    return { name, pods: running ?? [], members: running ?? [last], calls: calls.get(name) ?? [] };
+    return {
+      name,
+      pods: running ?? [],
+      members: running ?? [last],
+      calls: calls.get(name) ?? [],
+      changedLabels: mesh.observations.find('workload', name)?.changedLabels ?? [],
+    };
   });
 }
 

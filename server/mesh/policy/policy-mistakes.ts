@@ -1,6 +1,7 @@
 import { isInAny, spansOf } from '../../../mesh/policy/decision.ts';
 import { meshLabel } from '../../../mesh/webhook/pod-spec.ts';
 import type { Pod, Service } from '../model/facts.ts';
+import { isComputed } from '../model/lasting-labels.ts';
 import type { ReportObjects } from '../model/mesh-objects.ts';
 import { policyName } from './policy-set.ts';
 import type { Policy } from './resolve-policy.ts';
@@ -14,10 +15,21 @@ export function findMistakes(
   policiesOf: (namespace: string) => readonly Policy[],
 ): string[] {
   return [
+    ...findReleaseLabels(policy),
     ...findStars(policy),
     ...findServicePorts(objects, policy, pods),
     ...findSilentAudit(policy, pods, policiesOf),
   ];
+}
+
+/** Returns a warning for each label of the selector that the next release or run will not have. */
+export function findReleaseLabels({ selector }: Policy): string[] {
+  return selector
+    .filter(({ key, operator }) => operator === 'In' && isComputed(key))
+    .map(
+      ({ key }) =>
+        `podSelector has the label ${key}, which changes with the next release or run; remove it`,
+    );
 }
 
 function findStars({ rules }: Policy): string[] {

@@ -15,7 +15,7 @@ export interface PolicyDraft {
 export interface RuleDraft {
   readonly rule: { readonly from: readonly object[]; readonly [field: string]: unknown };
   /** Printed as a comment above the rule. */
-  readonly note?: string;
+  readonly note?: string | undefined;
   /** If true, the rule itself is a comment. */
   readonly isWithheld?: boolean;
 }

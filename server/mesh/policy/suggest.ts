@@ -12,7 +12,7 @@ import { mapSteps, waitFor, type Steps } from '../report/steps.ts';
 import { omittedCallers } from './blocks.ts';
 import { findClosedPorts, observedWorkloads, type ObservedWorkload } from './observed-workloads.ts';
 import { findOwnAccounts } from './own-accounts.ts';
-import { selectsAll } from './policy-mistakes.ts';
+import { findReleaseLabels, selectsAll } from './policy-mistakes.ts';
 import { resolvePolicy, type Policy } from './resolve-policy.ts';
 import { commentOf, policyText, type PolicyDraft, type RuleDraft } from './policy-text.ts';
 import { selecting } from './selecting.ts';
@@ -106,7 +106,7 @@ export function* suggestPolicies(mesh: ReportInput, options: SuggestOptions): St
       );
       continue;
     } else {
-      const { podSelector, overlaps, isGuess } = selection;
+      const { podSelector, overlaps, doubts } = selection;
       const isUnique = namesakes.get(name)?.length === 1;
       // Beside an enforcing policy, another one only allows more.
       const mode = isEnforced && overlaps === 0 ? 'Enforce' : 'Audit';
@@ -126,11 +126,7 @@ export function* suggestPolicies(mesh: ReportInput, options: SuggestOptions): St
             ? ['No call was seen, so this policy allows no other workload.']
             : []),
           ...overlapWarnings(selection),
-          ...(isGuess
-            ? [
-                `WARNING: the ${kind} could not be read; check that the selector also matches its next release.`,
-              ]
-            : []),
+          ...doubts.map((doubt) => `WARNING: ${doubt}.`),
           ...(mode === 'Enforce'
             ? ['An enforcing policy already selects its pods, so this one only allows more.']
             : []),
@@ -245,6 +241,7 @@ function warningsFor(
     active.length > maxRules
       ? `the API server refuses a policy with more than ${maxRules} rules; join ports into ranges, or move rules into a second policy`
       : [],
+    ...findReleaseLabels(resolved),
     ...foreign.map(
       (domain) => `only an enforcing policy admits the callers of ${domain}, so enforce this one`,
     ),

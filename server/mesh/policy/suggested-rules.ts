@@ -11,6 +11,7 @@ import { groupSteps, mapSteps, type Steps } from '../report/steps.ts';
 import { distinctMembers, type ObservedWorkload } from './observed-workloads.ts';
 import type { Policy } from './resolve-policy.ts';
 import { flowText, requestRuleOf, type RuleDraft } from './policy-text.ts';
+import { portsOf, suggestPorts, type SuggestedPorts } from './suggested-ports.ts';
 import { accessOf, callerOf, accessTo } from './verdict.ts';
 import { kindOf } from './workload-selector.ts';
 
@@ -74,8 +75,12 @@ export function* suggestRules(
   });
   const { plaintext = [], connections = [], requests = [] } = Object.fromEntries(lacking);
   const callerFor = (call: Connection) => mesh.callers.callerFor(callerOf(call), namespace);
+  const byCaller = yield* groupSteps(workload.calls, (call) => flowText(callerFor(call)));
+  const declared = yield* declaredPorts(mesh, workload);
+  const portsFor = (caller: string, calls: readonly Connection[]) =>
+    suggestPorts(calls, byCaller.get(caller) ?? [], declared);
   const observed = [
-    ...(yield* connectionRules(connections, callerFor)),
+    ...(yield* connectionRules(connections, callerFor, portsFor)),
     ...(yield* requestRules(requests, callerFor)),
   ];
   const undecided = (yield* mapSteps(workload.calls, (call) =>
@@ -113,20 +118,35 @@ export function* suggestRules(
   };
 }
 
+function* declaredPorts({ objects }: ReportInput, { pods }: ObservedWorkload): Steps<Set<number>> {
+  const ports = yield* mapSteps(pods, (pod) => [
+    ...pod.ports.map(({ port }) => port),
+    ...objects.servicesOf(pod).flatMap((service) => service.ports.map(({ target }) => target)),
+  ]);
+  return new Set(ports.flat().filter((port) => typeof port === 'number'));
+}
+
 /** Callers that used the same ports share a rule. */
 function* connectionRules(
   calls: readonly Connection[],
   callerFor: (call: Connection) => PolicyCaller,
+  portsFor: (caller: string, calls: readonly Connection[]) => SuggestedPorts,
 ): Steps<RuleDraft[]> {
   const grants = [...(yield* groupSteps(calls, (call) => flowText(callerFor(call))))]
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, group]) => ({ from: group.slice(0, 1).map(callerFor), ports: portsOf(group) }));
+    .map(([caller, group]) => ({
+      from: group.slice(0, 1).map(callerFor),
+      ...portsFor(caller, group),
+    }));
   return [...Map.groupBy(grants, ({ ports }) => ports.join()).values()].flatMap((group) =>
     chunks(
       group.flatMap(({ from }) => from),
       maxCallersPerRule,
     ).flatMap((from) =>
-      chunks(group[0]?.ports ?? [], maxPortsPerRule).map((ports) => ({ rule: { from, ports } })),
+      chunks(group[0]?.ports ?? [], maxPortsPerRule).map((ports) => ({
+        rule: { from, ports },
+        note: group[0]?.warning,
+      })),
     ),
   );
 }
@@ -196,10 +216,6 @@ function isFromHost({ pods }: ObservedWorkload, { from, port, outcome }: Connect
     from.address !== undefined &&
     pods.some(({ sidecar }) => hasPort(sidecar?.permissivePorts ?? [], port))
   );
-}
-
-function portsOf(calls: readonly Connection[]): number[] {
-  return [...new Set(calls.map(({ port }) => port))].sort((a, b) => a - b);
 }
 
 function chunks<T>(items: readonly T[], size: number): T[][] {

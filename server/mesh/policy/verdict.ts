@@ -1,18 +1,12 @@
-import {
-  agentPrefixOf,
-  anyPort,
-  PodAccess,
-  type CalledPod,
-} from '../../../mesh/access/pod-access.ts';
+import { agentPrefixOf, PodAccess, type CalledPod } from '../../../mesh/access/pod-access.ts';
 import { plaintextCaller, type Access } from '../../../mesh/policy/decision.ts';
 import { requestOf, cutMark } from '../../../mesh/connections/requests.ts';
 import type { Pod } from '../model/facts.ts';
 import { stableName, namespaceOf } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
 import type { ReportInput } from '../report/report-input.ts';
+import { adviceFor, type Scope } from './advice.ts';
 import { blockText } from './blocks.ts';
-import { isDefaultDeny } from './policy-mistakes.ts';
-import { flowText, requestRuleOf } from './policy-text.ts';
 import { policyName } from './policy-set.ts';
 import type { Policy } from './resolve-policy.ts';
 import { selecting } from './selecting.ts';
@@ -37,7 +31,10 @@ export interface PolicyVerdict {
 }
 
 /** A running pod, or what is stored of a workload's last one. */
-export type Called = CalledPod & Pick<Pod, 'key' | 'namespace'>;
+export type Called = CalledPod & Pick<Pod, 'key' | 'namespace'> & Partial<Pick<Pod, 'workload'>>;
+
+/** By the stable name of a workload. Without its scope, advice goes by the called pod's labels alone. */
+export type Scopes = ReadonlyMap<string, Scope>;
 
 /** Returns the access to a pod under these policies; by default under today's. */
 export function accessTo(
@@ -73,6 +70,7 @@ export function judgeCall(
   pod: Called,
   call: Access,
   access = accessTo(mesh, pod),
+  scopes?: Scopes,
 ): PolicyVerdict | undefined {
   const decision = access.decide(call);
   const bypass = access.findBypass(call.port);
@@ -95,7 +93,13 @@ export function judgeCall(
       return denied(`only an enforcing policy can allow ${who}, and none selects the pod`);
     }
     case 'denied': {
-      const message = adviceFor(mesh, access.policies, pod.namespace, call);
+      const message = adviceFor(mesh.callers, {
+        pod,
+        call,
+        deciding: access.policies,
+        isEnforced: accessTo(mesh, pod).isEnforced,
+        scope: scopes?.get(stableName(pod.workload ?? pod.key)),
+      });
       return access.isEnforced ? denied(message) : { outcome: 'would_deny', message };
     }
     case 'allowed':
@@ -113,46 +117,18 @@ export function judgeCall(
   }
 }
 
-function adviceFor(
-  { callers }: JudgedMesh,
-  deciding: readonly Policy[],
-  namespace: string,
-  { caller, port, request }: Access,
-): string {
-  // A new rule belongs into the workload's own policy, if it has one.
-  const named = deciding.every(isDefaultDeny)
-    ? deciding
-    : deciding.filter((one) => !isDefaultDeny(one));
-  const listed = named.slice(0, maxNames).map((one) => policyName(one, namespace));
-  const more = named.length > maxNames ? [`${named.length - maxNames} more`] : [];
-  const names = [...listed, ...more].join(' or ');
-  const http = request === undefined ? undefined : requestRuleOf(request);
-  const rule = flowText({
-    from: [callers.callerFor(caller, namespace)],
-    ports: port === anyPort ? undefined : [port],
-    http: http && [http],
-  });
-  const isPrivate = deciding.some((policy) => policy.isPrivate);
-  const add = isPrivate ? 'ask its team to add' : 'add';
-  const advice =
-    caller === plaintextCaller
-      ? `make the call mTLS; or, to admit every plaintext client, ${add} ${rule}`
-      : `to allow it, ${add} ${rule}`;
-  const subject = isPrivate ? `policy of namespace ${namespace}` : `rule of policy ${names}`;
-  return `no ${subject} allows it; ${advice}`;
-}
-
 /** Evaluates an observed connection against the current policies. Returns undefined if policies played no part in its outcome. */
 export function judgeConnection(
   mesh: JudgedMesh,
   connection: Connection,
+  scopes?: Scopes,
 ): PolicyVerdict | undefined {
   const { to, outcome } = connection;
   if (!['mtls', 'plain', 'denied', 'would_deny'].includes(outcome)) return undefined;
   if (mesh.callers.blocked.has(to.spiffe_id))
     return { outcome: 'denied', message: blockText(to.spiffe_id) };
   const pod = mesh.objects.pods.get(to.name) ?? findStoredPod(mesh, stableName(to.workload));
-  return pod && judgeCall(mesh, pod, accessOf(connection));
+  return pod && judgeCall(mesh, pod, accessOf(connection), undefined, scopes);
 }
 
 export function callerOf({ from }: Connection): string {
@@ -168,5 +144,3 @@ export function accessOf(connection: Connection): Access {
     request: requestOf(connection),
   };
 }
-
-const maxNames = 8;

@@ -6,8 +6,17 @@ import {
   type LabelRequirement,
 } from '../../../common/kube/label-selector.ts';
 import { LabelIndex } from '../../cluster/label-index.ts';
+import {
+  isComputed,
+  isDoubtful,
+  isNaming,
+  lastingLabels,
+  stemOf,
+  withoutRelease,
+  type Label,
+} from '../model/lasting-labels.ts';
 import { sharedName } from '../observations/fact.ts';
-import { lastingLabels, programOf } from '../observations/runs.ts';
+import { programOf } from '../observations/runs.ts';
 import type { ReportInput } from '../report/report-input.ts';
 import { groupSteps, mapSteps, type Steps } from '../report/steps.ts';
 import type { ObservedWorkload } from './observed-workloads.ts';
@@ -22,8 +31,10 @@ export interface Selection {
   /** The number of other workloads that it matches, and the first few of them. */
   readonly overlaps: number;
   readonly alsoSelected: readonly string[];
-  /** True if the workload has an owner whose selector could not be read. */
-  readonly isGuess: boolean;
+  /** The members that it matches, by their workloads. */
+  readonly selected: ReadonlyMap<ObservedWorkload, readonly unknown[]>;
+  /** Why it may not match the next release or run. */
+  readonly doubts: readonly string[];
 }
 
 /** Returns the selectors of the workloads' owners by workload. Those that the server may not list are missing. */
@@ -39,12 +50,22 @@ export async function readOwnerSelectors(
     const { items } = (await client.get(path, signal).catch(() => ({ items: [] }))) as {
       items: KubeObject[];
     };
-    return items.map(
-      ({ metadata, spec }) =>
-        [`${namespace}/${kind}/${metadata.name}`, spec?.['selector']] as const,
+    return items.map(({ metadata, spec }) =>
+      lastingSelector(`${namespace}/${kind}/${metadata.name}`, spec?.['selector']),
     );
   });
   return new Map((await Promise.all(lists)).flat());
+}
+
+/** The owner of a ReplicaSet, such as a Rollout, adds the hash of a release to its own selector. */
+function lastingSelector(owner: string, selector: unknown): [workload: string, selector: unknown] {
+  const { matchLabels = {}, matchExpressions = [] } =
+    labelSelectorSchema.safeParse(selector).data ?? {};
+  const workload = withoutRelease(owner, matchLabels);
+  if (workload === owner) return [owner, selector];
+  const lasting = Object.entries(matchLabels).filter(([key]) => !isComputed(key));
+  if (lasting.length + matchExpressions.length === 0) return [workload, undefined];
+  return [workload, { ...(selector as object), matchLabels: Object.fromEntries(lasting) }];
 }
 
 /** Finds the workloads of a namespace that a selector matches. */
@@ -80,7 +101,7 @@ export function* joinRuns(workloads: readonly ObservedWorkload[]): Steps<JoinedW
   const programs = yield* groupSteps(workloads, (workload) =>
     sharedName(workload.name) === workload.name
       ? workload.name
-      : programOf(workload.name, workload.members[0]?.labels ?? {}),
+      : programOf(workload.name, Object.fromEntries(sharedLabels(workload))),
   );
   return yield* mapSteps(programs.values(), (runs) => ({
     name: runs[0]?.name ?? '',
@@ -88,41 +109,75 @@ export function* joinRuns(workloads: readonly ObservedWorkload[]): Steps<JoinedW
     pods: runs.flatMap(({ pods }) => pods),
     members: runs.flatMap(({ members }) => members),
     calls: runs.flatMap(({ calls }) => calls),
+    changedLabels: [...new Set(runs.flatMap(({ changedLabels }) => changedLabels))],
   }));
 }
 
-/** Returns the owner's selector, which cannot change, or else the labels that seem to last. Returns undefined if there are none. */
+/**
+ * Returns the owner's selector, which cannot change. Without one, it returns the most reliable
+ * labels that match as few other workloads as all labels do, or undefined if none seems to last.
+ */
 export function selectorFor(
-  workload: ObservedWorkload,
+  workload: JoinedWorkload,
   index: WorkloadIndex,
   ofOwner: unknown,
 ): Selection | undefined {
-  const selectionOf = (podSelector: object, isGuess: boolean): Selection => {
+  const selectionOf = (podSelector: object, doubts: readonly string[]): Selection => {
     const selected = index.selectedBy(requirementsOf(labelSelectorSchema.parse(podSelector)));
     const others = selected.keys().filter((other) => other !== workload);
     return {
       podSelector,
-      isGuess,
+      doubts,
+      selected,
       alsoSelected: [...others.take(maxNamedOverlaps).map(({ name }) => name)],
       overlaps: selected.size - Number(selected.has(workload)),
     };
   };
-  if (labelSelectorSchema.safeParse(ofOwner).success) return selectionOf(ofOwner as object, false);
+  if (labelSelectorSchema.safeParse(ofOwner).success) return selectionOf(ofOwner as object, []);
 
-  const shared = lastingLabels(workload.members[0]?.labels ?? {})
-    .filter(([key, value]) => workload.members.every(({ labels }) => labels[key] === value))
-    .filter(
-      ([key, value]) => labelSelectorSchema.safeParse({ matchLabels: { [key]: value } }).success,
+  const shared = sharedLabels(workload).filter(
+    ([key, value]) => labelSelectorSchema.safeParse({ matchLabels: { [key]: value } }).success,
+  );
+  const candidates = [
+    shared.filter(([key]) => isNaming(key)),
+    shared.filter((label) => !isDoubtful(workload.name, label)),
+    shared,
+  ]
+    .filter((labels) => labels.length > 0)
+    .map((labels) =>
+      selectionOf({ matchLabels: Object.fromEntries(labels) }, doubtsAbout(workload, labels)),
     );
-  if (shared.length === 0) return undefined;
-  const isGuess = workload.pods.length > 0 && ownerKinds.includes(kindOf(workload));
-  const byLabels = (matchLabels: Labels) => selectionOf({ matchLabels }, isGuess);
-  const naming = shared.filter(([key]) => namingLabel.test(key));
-  const [short, full] = [
-    byLabels(Object.fromEntries(naming)),
-    byLabels(Object.fromEntries(shared)),
-  ];
-  return naming.length > 0 && short.overlaps === full.overlaps ? short : full;
+  return candidates.find(({ overlaps }) => overlaps === candidates.at(-1)?.overlaps);
+}
+
+/** Returns the lasting labels that all members have. Those that have changed count only if there are no others. */
+function sharedLabels({ name, members, changedLabels }: ObservedWorkload): Label[] {
+  const shared = lastingLabels(name, members[0]?.labels ?? {}).filter(([key, value]) =>
+    members.every(({ labels }) => labels[key] === value),
+  );
+  const unchanged = shared.filter(([key]) => !changedLabels.includes(key));
+  return unchanged.length > 0 ? unchanged : shared;
+}
+
+function doubtsAbout(workload: JoinedWorkload, labels: readonly Label[]): string[] {
+  const kind = kindOf(workload);
+  const doubts: string[] = [];
+  const unsure = labels.map(([key]) => key).filter((key) => !isNaming(key));
+  if (workload.pods.length > 0 && ownerKinds.includes(kind))
+    doubts.push(
+      `the ${kind} could not be read; check that the selector also matches its next release`,
+    );
+  else if (unsure.length > 0 && kind !== 'MeshWorkload')
+    doubts.push(
+      `cannot tell whether the next release or run keeps ${unsure.join(', ')}; check that, or give its pods a label app of their own`,
+    );
+  const stem = stemOf(workload.name);
+  const stranger = workload.runs.find((run) => stemOf(run) !== stem);
+  if (stranger !== undefined)
+    doubts.push(
+      `the selector also matches ${stranger}, which may be another program, and the rules allow the callers of both; give their pods distinct labels`,
+    );
+  return doubts;
 }
 
 export function kindOf({ name }: ObservedWorkload): string {
@@ -130,5 +185,4 @@ export function kindOf({ name }: ObservedWorkload): string {
 }
 
 const ownerKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'];
-const namingLabel = /^(app|k8s-app|name|component|app\.kubernetes\.io\/(name|instance|component))$/;
 const maxNamedOverlaps = 3;

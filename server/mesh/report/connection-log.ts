@@ -13,6 +13,7 @@ import {
 import { RecentPods } from '../../../mesh/connections/recent-pods.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import type { ObjectsView } from '../model/mesh-objects.ts';
+import { resetsPlaintext } from '../model/plaintext-networks.ts';
 import { SharedEnds, type End } from './shared-ends.ts';
 
 export interface Connection extends Pick<
@@ -63,7 +64,7 @@ export class ConnectionLog {
     const pod = pods.get(total.pod);
     if (pod === undefined || nodeUids.get(pod.node) !== nodeUid || !isWellFormed(total))
       return undefined;
-    const { port, outcome, detail, count, added = 0, overflowed = false } = total;
+    const { port, outcome, count, added = 0, overflowed = false } = total;
     const ofPod = this.#pods.get(pod.key) ?? new Map<string, Connection>();
     const isJoined = joinsReplicas(total, ofPod);
     const key = keyOfTotal({ ...total, all_replicas: isJoined });
@@ -75,14 +76,14 @@ export class ConnectionLog {
     const other =
       known !== undefined && known.kind !== 'unknown'
         ? known
-        : endOf(owner ?? this.#objects.findWorkloadById(total.peer_id), total.peer_id);
+        : endOf(owner ?? this.#findByIdentity(total), total.peer_id);
     const [from, to] = isOutbound(outcome) ? [own, other] : [withAddress(other, total), own];
     const connection = {
       from: this.#ends.share(from),
       to: this.#ends.share(to),
       port,
       outcome,
-      detail,
+      detail: detailOf(pod, total),
       count,
       last_seen_ms: total.last_seen_ms,
       hides_client_address: total.hides_client_address === true,
@@ -105,6 +106,17 @@ export class ConnectionLog {
     return [...this.#pods.values(namespace).flatMap((ofPod) => ofPod.values())];
   }
 
+  /** Returns the MeshWorkload with the peer's SPIFFE ID, or else the ended pod that made the call. */
+  #findByIdentity({
+    address,
+    peer_id: id,
+    last_seen_ms: lastMs,
+  }: ConnectionTotal): Pod | undefined {
+    const ended = this.#objects.findEnded(address, id);
+    const hasExisted = ended !== undefined && ended.createdMs <= lastMs;
+    return this.#objects.findWorkloadById(id) ?? (hasExisted ? ended : undefined);
+  }
+
   /**
    * Returns the owner of the address, unless it is a pod created after the connection. The programs of one machine share
    * an address, so a MeshWorkload also does not count if the peer was verified with another ID.
@@ -123,6 +135,13 @@ export class ConnectionLog {
       owner.isExternal && peerId !== '' && !this.#objects.idsOf(owner).includes(peerId);
     return isOther || owner.createdMs > lastSeenMs ? undefined : owner;
   }
+}
+
+/** A sidecar reports a call as sent, although the pod's rules reset it afterwards. */
+function detailOf(pod: Pod, { outcome, address, port, detail }: ConnectionTotal): string {
+  return outcome === 'sent_plain' && detail === '' && resetsPlaintext(pod, address, port)
+    ? 'reset by sigil/plaintext-networks, unless it was TLS'
+    : detail;
 }
 
 function sumOf(replicas: readonly Connection[]): Connection | undefined {

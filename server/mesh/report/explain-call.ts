@@ -1,4 +1,3 @@
-import { BlockList } from 'node:net';
 import { anyPort } from '../../../mesh/access/pod-access.ts';
 import { hasPort, sidecar, type PortRange } from '../../../mesh/sidecar/sidecar.ts';
 import { destinationKey } from '../../../mesh/destinations/table.ts';
@@ -9,6 +8,7 @@ import { sshPort } from '../../../mesh/workload/workload.ts';
 import type { ReportObjects } from '../model/mesh-objects.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import { findMissingBundle, foreignDomainsOf, type Federation } from '../model/federation.ts';
+import { isInNetworks, resetsPlaintext } from '../model/plaintext-networks.ts';
 import { findPlainCause, refusesPlain, type Backend, type Route } from '../model/routes.ts';
 import { maxPorts, overBudgetCause } from '../model/route-budget.ts';
 import { blockHint, blockText } from '../policy/blocks.ts';
@@ -44,7 +44,11 @@ export function explainCall(mesh: Mesh, from: Pod, to: Pod | Service): Explained
     address: route.address,
     backends: route.backends.length > 0 ? route.backends : externalBackends(mesh, route),
     via: `Service ${route.service.key} at ${hostAndPort(route.address, route.port)}`,
-    ...(findBalancedVerdict(mesh, from, route) ?? verdictOf(mesh, from, route)),
+    ...withReadiness(
+      mesh,
+      route,
+      findBalancedVerdict(mesh, from, route) ?? verdictOf(mesh, from, route),
+    ),
   }));
   const pods = to.kind === 'pod' ? [to] : mesh.objects.podsOf(to);
   const anywhere = pods.map((pod) => ({ pod, port: anyPort }));
@@ -96,6 +100,26 @@ export function explainCall(mesh: Mesh, from: Pod, to: Pod | Service): Explained
     });
   }
   return [...verdicts, ...direct.values()];
+}
+
+/** A ClusterIP refuses connections while no pod behind it is ready. */
+function withReadiness({ objects }: Mesh, route: Route, verdict: Verdict): Verdict {
+  const { owner, service, backends, isPartial } = route;
+  if (owner?.kind !== 'service' || service.publishesUnready) return verdict;
+  if (backends.length === 0 || backends.some(({ pod }) => pod.isReady)) return verdict;
+  // A question about one pod has only that backend.
+  if (objects.podsOf(service).some(({ isReady }) => isReady)) return verdict;
+  const failed = backends.find(({ pod }) => pod.sidecarFailure !== undefined)?.pod;
+  const cause = failed === undefined ? '' : `; in pod ${failed.key}, ${failed.sidecarFailure}`;
+  if (isPartial)
+    return {
+      ...verdict,
+      message: `${verdict.message}; but no pod of the Service that you may see is ready${cause}`,
+    };
+  return {
+    outcome: 'reset',
+    message: `no pod of the Service is ready${cause}. Once one is, the call is ${verdict.outcome}: ${verdict.message}`,
+  };
 }
 
 /** A hand-written EndpointSlice chooses the port. Unless the Service's target port matches one, any declared port is possible. */
@@ -218,15 +242,9 @@ function verdictOf(mesh: Mesh, from: Pod, call: Call): Verdict {
   };
 }
 
-/** Applies the caller's `sigil/plaintext-networks`. Must match `mesh/cni/sigil-redirect`. */
+/** Applies the caller's `sigil/plaintext-networks`. */
 function limitPlaintext(from: Pod, { address, port }: Call, verdict: Verdict): Verdict {
-  const networks = from.sidecar?.plaintextNetworks;
-  if (networks === undefined || verdict.outcome !== 'plain') return verdict;
-  const isExempt =
-    port === 53 ||
-    (from.networks !== undefined && port === sshPort) ||
-    from.addresses.includes(address);
-  if (isExempt || isInNetworks(address, networks)) return verdict;
+  if (verdict.outcome !== 'plain' || !resetsPlaintext(from, address, port)) return verdict;
   return {
     outcome: 'reset',
     message: `the address is not in the caller's sigil/plaintext-networks, so only the application's own TLS passes: ${verdict.message}`,
@@ -280,14 +298,6 @@ function plain(objects: ReportObjects, cause: string, backends: readonly Backend
         outcome: 'refused',
         message: `pod ${strict.pod.key} is strict, and the call is plain: ${cause}`,
       };
-}
-
-function isInNetworks(address: string, networks: readonly string[]): boolean {
-  const familyOf = (text: string) => (text.includes(':') ? 'ipv6' : 'ipv4');
-  const list = new BlockList();
-  for (const [network = '', bits] of networks.map((one) => one.split('/')))
-    list.addSubnet(network, Number(bits), familyOf(network));
-  return list.check(address, familyOf(address));
 }
 
 /** Must match `mesh/cni/sigil-redirect`. */

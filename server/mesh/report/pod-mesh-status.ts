@@ -77,7 +77,7 @@ export function findMeshStatus(mesh: MeshContext, pod: Pod): PodMeshStatus | und
   if (!sidecar.hasStarted && !pod.isTerminating)
     return {
       reason: 'Waiting',
-      message: `the sidecar has not started: ${waitingCause(mesh, pod)}`,
+      message: `the sidecar has not started: ${pod.sidecarFailure ?? waitingCause(mesh, pod)}`,
     };
   if (sidecar.mode !== wanted) {
     return {

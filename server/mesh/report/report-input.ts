@@ -22,6 +22,8 @@ export interface ReportInput extends Federation {
   readonly version: string;
   readonly clock: Clock;
   readonly retentionMs: number;
+  /** False if the mesh consists only of folders of manifests. */
+  readonly isKubernetes: boolean;
   readonly dependencies: readonly ServerDependency[];
   /** The name of the data plane that replaces ClusterIPs before a sidecar sees them. */
   readonly socketBalancer: string | undefined;

@@ -45,6 +45,7 @@ export function* teamInput(mesh: ReportInput, team: string): Steps<ReportInput> 
     version: mesh.version,
     clock: mesh.clock,
     retentionMs: mesh.retentionMs,
+    isKubernetes: mesh.isKubernetes,
     dependencies: mesh.dependencies,
     socketBalancer: mesh.socketBalancer,
     manifests: mesh.manifests,
@@ -144,7 +145,7 @@ function* objectsFor(all: ReportObjects, team: string, calls: Calls): Steps<Repo
 function withKnownPods(objects: ReportObjects, route: Route): Route[] {
   if (route.owner?.kind === 'pod' && !objects.pods.has(route.owner.key)) return [];
   const backends = route.backends.filter(({ pod }) => objects.pods.has(pod.key));
-  if (route.decision.kind === 'mtls') return [{ ...route, backends }];
+  if (route.decision.kind === 'mtls') return [{ ...route, backends, isPartial: true }];
   const cause = backends
     .filter(({ pod }) => mayGetTraffic(pod))
     .map((backend) => findPlainCause(objects, backend))
@@ -153,7 +154,7 @@ function withKnownPods(objects: ReportObjects, route: Route): Route[] {
     route.decision.kind === 'idle'
       ? 'no pod behind the Service can answer'
       : (cause ?? 'not all that is behind the Service takes mTLS');
-  return [{ ...route, backends, decision: { kind: route.decision.kind, reason } }];
+  return [{ ...route, backends, isPartial: true, decision: { kind: route.decision.kind, reason } }];
 }
 
 function observationsFor(all: ObservationsView, team: string, calls: Calls): ObservationsView {

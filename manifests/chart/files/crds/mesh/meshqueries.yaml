@@ -60,6 +60,8 @@ spec:
                   maxLength: 317
                 workloads:
                   type: boolean
+                complete:
+                  type: boolean
                 windowMs:
                   type: integer
                   minimum: 0
