@@ -22,6 +22,8 @@ const ratelimitSchema = () =>
     fetch_jwt_svid: rate,
     fetch_x509_bundles: rate,
     fetch_jwt_bundles: rate,
+    fetch_wit_svid: rate,
+    fetch_wit_bundles: rate,
     stream_secrets: rate,
     fetch_secrets: rate,
   });
@@ -49,6 +51,8 @@ const experimentalSchema = () =>
     socket_transport: z.enum(['grpc-js', 'own']).optional(),
     socket_limits: socketLimitsSchema().prefault({}),
     require_pq_kem: z.boolean().default(false),
+    enable_wit_svids: refused(z.boolean(), 'WIT-SVIDs are not served'),
+    wit_svid_cache_max_size: whole.optional(),
     named_pipe_name: refused(z.string(), 'named pipes exist on Windows only'),
     admin_named_pipe_name: refused(z.string(), 'named pipes exist on Windows only'),
     feature_flags: refused(z.array(z.string()), 'no feature flag is known'),

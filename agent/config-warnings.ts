@@ -30,5 +30,10 @@ export function ignoredKeys(agent: AgentBlock, telemetry: TelemetryConfig): stri
       ? ['rebootstrap_mode "always" has no effect with a join token, which attests only once']
       : [];
   const rotation = agent.log_file_rotation === undefined ? [] : [noRotationWarning];
-  return [...profiling, ...rotation, ...source, ...transport, ...rebootstrap, ...inMem];
+  const { ratelimit, wit_svid_cache_max_size } = agent.experimental;
+  const { fetch_wit_svid, fetch_wit_bundles } = ratelimit;
+  const wit = Object.entries({ wit_svid_cache_max_size, fetch_wit_svid, fetch_wit_bundles })
+    .filter(([, value]) => value)
+    .map(([key]) => `${key} has no effect: WIT-SVIDs are not served`);
+  return [...profiling, ...rotation, ...source, ...transport, ...rebootstrap, ...inMem, ...wit];
 }

@@ -129,6 +129,17 @@ test('loadAgentConfig accepts socket_transport with a warning', () => {
   assert.deepEqual(warnings, ['socket_transport has no effect: there is one HTTP/2 server']);
 });
 
+test('loadAgentConfig refuses only the key of SPIRE 1.16 that switches WIT-SVIDs on', () => {
+  const loadWith = (keys: string) =>
+    load(minimal(`insecure_bootstrap = true\nexperimental { ${keys} }`));
+  const idle = 'wit_svid_cache_max_size = 5 ratelimit { fetch_wit_svid = 1 fetch_wit_bundles = 0 }';
+  assert.deepEqual(loadWith(`enable_wit_svids = false ${idle}`).warnings, [
+    'wit_svid_cache_max_size has no effect: WIT-SVIDs are not served',
+    'fetch_wit_svid has no effect: WIT-SVIDs are not served',
+  ]);
+  assert.throws(() => loadWith('enable_wit_svids = true'), /enable_wit_svids.* is not supported/);
+});
+
 test('agent_full.conf shows the defaults, and its plugins load', async () => {
   const full = loadAgentConfig({ path: fullSample });
   await prepareAgentPlugins(full.plugins);

@@ -70,8 +70,10 @@ const experimentalSchema = z.strictObject({
     'who may call what is a fixed table, see docs/architecture.md',
   ),
   require_pq_kem: z.boolean().default(false),
-  wit_key_type: refused(z.string(), 'WIT-SVIDs are not served'),
-  wit_issuer: refused(z.string(), 'WIT-SVIDs are not served'),
+  enable_wit_svids: refused(z.boolean(), 'WIT-SVIDs are not served'),
+  default_wit_svid_ttl: durationSchema().optional(),
+  wit_key_type: z.string().optional(),
+  wit_issuer: z.string().optional(),
   feature_flags: refused(z.array(z.string()), 'no feature flag is known'),
   named_pipe_name: refused(z.string(), windowsOnly),
 });

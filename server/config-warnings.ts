@@ -73,6 +73,9 @@ export function ignoredKeys(
     ],
     [experimental.socket_transport, 'socket_transport has no effect: there is one HTTP/2 server'],
     [experimental.port_transport, 'port_transport has no effect: there is one HTTP/2 server'],
+    ...(['default_wit_svid_ttl', 'wit_key_type', 'wit_issuer'] as const).map(
+      (key) => [experimental[key], `${key} has no effect: WIT-SVIDs are not served`] as const,
+    ),
     [timeout ?? oldTimeout, `event_timeout has no effect: ${always}`],
     [
       telemetry.InMem,

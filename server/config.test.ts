@@ -69,7 +69,7 @@ test('server_full.conf is valid, including its plugins, and shows the real defau
     )
     .filter(
       (line) =>
-        !/(console_socket_path|prune_attested_nodes_expired_for|full_cache_reload_interval|(event|transaction)_timeout|_transport) =/.test(
+        !/(console_socket_path|prune_attested_nodes_expired_for|full_cache_reload_interval|default_wit_svid_ttl|(event|transaction)_timeout|_transport) =/.test(
           line,
         ),
     )
@@ -228,6 +228,16 @@ test('the server configuration warns about TTLs too long for ca_ttl and about ke
     'default_x509_svid_ttl of 1h0m0s is too long for ca_ttl: lifetimes longer than 10m0s may be cut short',
     'max_attested_node_info_staleness has no effect: the agent cache follows the change log',
   ]);
+});
+
+test('the server configuration refuses only the key of SPIRE 1.16 that switches WIT-SVIDs on', () => {
+  const loadWith = (keys: string) => load(fileOf(`${minimal}\nexperimental { ${keys} }`));
+  const idle = 'default_wit_svid_ttl = "1h" wit_issuer = "https://a.test" wit_key_type = ""';
+  assert.deepEqual(loadWith(`enable_wit_svids = false ${idle}`).warnings, [
+    'default_wit_svid_ttl has no effect: WIT-SVIDs are not served',
+    'wit_issuer has no effect: WIT-SVIDs are not served',
+  ]);
+  assert.throws(() => loadWith('enable_wit_svids = true'), /enable_wit_svids.* is not supported/);
 });
 
 test('socket_transport and port_transport are accepted with a warning', () => {

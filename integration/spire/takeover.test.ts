@@ -268,6 +268,20 @@ await withPostgres('a takeover of spire-server', (postgres) => {
       assert.ok(!known.includes(await issuerOfNewSvids(setup.spire)));
     }));
 
+  test("keeps the CA of a database with SPIRE 1.16's columns, and says that this version is untested", () =>
+    inWorkspace(async (workspace) => {
+      const setup = await startSpire(workspace, undefined);
+      const issuer = await issuerOfNewSvids(setup.spire);
+      await setup.spire.process.stop();
+      assert.doesNotMatch((await setup.takeover('-dryRun')).stdout, /untested/);
+      await setup.sql('ALTER TABLE ca_journals ADD journal_id text');
+      await setup.sql('ALTER TABLE registered_entries ADD wit_svid_ttl integer');
+      await setup.sql('UPDATE migrations SET version = 27');
+      assert.match((await setup.takeover('-dryRun')).stdout, /SPIRE 1\.16, .* is untested/);
+      await setup.switchOver();
+      assert.equal(await issuerOfNewSvids(setup.sigil), issuer);
+    }));
+
   test('refuses the keys of another server, another trust domain and an unknown schema', () =>
     inWorkspace(async (workspace) => {
       const setup = await startSpire(workspace, undefined);
@@ -276,8 +290,8 @@ await withPostgres('a takeover of spire-server', (postgres) => {
       assert.match(await errorOf('-trustDomain', 'a.test'), /no valid bundle of .* "a.test"/);
       writeFileSync(setup.spire.keysPath, '{"keys": {}}');
       assert.match(await errorOf(), /the key manager has no key of an active CA/);
-      await setup.sql('UPDATE migrations SET version = 26');
-      assert.match(await errorOf(), /schema version 26; a takeover reads versions 23 to 25/);
+      await setup.sql('UPDATE migrations SET version = 28');
+      assert.match(await errorOf(), /schema version 28; a takeover reads versions 23 to 27/);
       rmSync(`${setup.spire.dataDir}/datastore.sqlite3`);
       assert.match(await errorOf(), /as SPIRE's database.*(no such file|does not exist)/);
       assert.ok(!existsSync(`${setup.spire.dataDir}/datastore.sqlite3.sigil`));

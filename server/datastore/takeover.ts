@@ -24,16 +24,16 @@ export type SpireTables = Readonly<Record<(typeof spireTableNames)[number], Rows
 
 type Rows = readonly Readonly<Record<string, unknown>>[];
 
-/** Reads all tables with `select`. Throws FAILED_PRECONDITION for a schema that was not tested. */
+/** Reads all tables with `select`. Throws FAILED_PRECONDITION for an unknown schema. */
 export async function readTables(
   select: (sql: string) => Rows | Promise<Rows>,
   show: ShowProgress,
 ): Promise<SpireTables> {
   // First, because other versions may lack a table.
   const version = Number((await select('SELECT version FROM migrations'))[0]?.['version']);
-  if (!(version >= 23 && version <= 25)) {
+  if (!(version >= 23 && version <= 27)) {
     const advice = version < 23 ? 'upgrade SPIRE first' : 'use a newer Sigil';
-    const rule = `SPIRE's database has schema version ${version}; a takeover reads versions 23 to 25, of SPIRE 1.9 to 1.15: ${advice}`;
+    const rule = `SPIRE's database has schema version ${version}; a takeover reads versions 23 to 27, of SPIRE 1.9 to 1.16: ${advice}`;
     throw new SpiffeError('FAILED_PRECONDITION', rule);
   }
   const tables = [];

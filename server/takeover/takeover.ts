@@ -10,7 +10,7 @@ import { readKeyFile } from '../../common/keymanager/key-file.ts';
 import type { ManagedKey } from '../../common/keymanager/key-manager.ts';
 import type { TrustDomain } from '../../common/spiffe/trust-domain.ts';
 import { settingsOf } from '../backup/places.ts';
-import { unfinishedMark, type ShowProgress } from '../datastore/takeover.ts';
+import { unfinishedMark, type ShowProgress, type SpireTables } from '../datastore/takeover.ts';
 import { copyKeys } from './key-files.ts';
 import { originMarkOf } from './origin.ts';
 import { planTakeover, type Plan } from './plan.ts';
@@ -54,7 +54,7 @@ export async function readPlan(takeover: Takeover): Promise<ReadPlan> {
     ...planTakeover({ trustDomain, tables, publicKeys, nowMs: clock.now() }),
     keys: keys ?? [],
     originMark: originMarkOf(source.isFile ? { file: source.address } : spireConfig, tables),
-    warnings: upstreamWarnings(takeover),
+    warnings: [...versionWarnings(tables), ...upstreamWarnings(takeover)],
   };
 }
 
@@ -117,6 +117,17 @@ async function keysOf({ spire, sigil, listKeys }: Takeover) {
 function cannotSign(cause: unknown): never {
   const message = "unable to sign with SPIRE's keys; run Sigil with SPIRE's role or credentials";
   throw new SpiffeError('FAILED_PRECONDITION', message, { cause });
+}
+
+/**
+ * SPIRE 1.16 adds the column `journal_id`, but only reserves it. So a server's keys still choose
+ * its journal.
+ */
+function versionWarnings({ ca_journals: journals }: SpireTables): string[] {
+  if (!journals.some((row) => 'journal_id' in row)) return [];
+  return [
+    'This database is of SPIRE 1.16, and a takeover from that version is untested. Compare the authorities above with "spire-server localauthority x509 show".',
+  ];
 }
 
 function upstreamWarnings({ spire, sigil }: Takeover): string[] {
