@@ -82,6 +82,41 @@ test('sigil prints requested help and its version on standard output, and the us
     assert.equal(await streamsOf(line), 'err', line);
 });
 
+async function runLine(line: string, env = {}) {
+  let output = '';
+  const stream = { write: (text: string) => (output += text) };
+  const io = { env, stdin: Readable.from([]), stdout: stream, stderr: stream };
+  return `${await runSigil(line.split(' '), io)} ${output}`;
+}
+
+test('sigil names the program that has a command which it lacks', async () => {
+  for (const [line, program] of Object.entries({
+    'entry show': 'sigil-server',
+    'help entry': 'sigil-server',
+    'envoy lint envoy.yaml': 'sigil-agent',
+    'mesh install': 'sigil-agent',
+    'run -config a.conf': 'sigil-server and sigil-agent',
+  }))
+    assert.match(await runLine(line), new RegExp(`^127 unknown .* belongs to ${program}; .*\n$`));
+  assert.match(
+    await runLine('stats'),
+    /^127 .*did you mean "status"[^]*sigil-server[^]*sigil-agent/,
+  );
+});
+
+test('sigil version prints what --version prints', async () => {
+  assert.equal(await runLine('version'), await runLine('--version'));
+});
+
+test('sigil status names both a kubeconfig and a Compose project when it finds neither', async (t) => {
+  const [before, folder] = [process.cwd(), temporaryFolder()];
+  t.after(() => process.chdir(before));
+  process.chdir(folder);
+  const env = { PATH: folder, KUBECONFIG: join(folder, 'none') };
+  assert.match(await runLine('status', env), /^1 .*no kubeconfig .*"sigil compose up --wait"/);
+  assert.doesNotMatch(await runLine('status --context a', env), /Compose/);
+});
+
 test('sigil names both versions when the server lacks a flag', async () => {
   const old = meshCommands.map((one) => ({ ...one, flags: {} }));
   const run: Server['run'] = async (words, { stderr }) => {
