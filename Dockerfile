@@ -20,7 +20,9 @@ RUN npm prune --omit=dev --ignore-scripts --no-audit --no-fund \
 FROM packages AS build
 COPY . .
 # The build runs on the Node for development, so the bytecode is made again for the Node of the image.
-RUN npm run build && node scripts/bundle/write-bytecode.ts dist/agent/bundle
+# Copied files have the umask of the checkout, and the server runs as another user.
+RUN npm run build && node scripts/bundle/write-bytecode.ts dist/agent/bundle \
+ && chmod -R a+rX dist docs/configuration package.json
 
 FROM ${NODE_IMAGE} AS sigil
 ENV NODE_ENV=production

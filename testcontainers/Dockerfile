@@ -13,7 +13,9 @@ COPY package.json LICENSE NOTICE ./
 RUN npm pkg delete devDependencies optionalDependencies \
  && npm install --ignore-scripts --no-audit --no-fund --no-package-lock
 COPY dist dist
-RUN ln -s /opt/sigil/dist/agent/main.js /usr/local/bin/sigil-agent \
+# The files have the umask of whoever installed the package, and the server runs as another user.
+RUN chmod -R a+rX dist package.json \
+ && ln -s /opt/sigil/dist/agent/main.js /usr/local/bin/sigil-agent \
  && ln -s /opt/sigil/dist/server/main.js /usr/local/bin/sigil-server
 
 FROM sigil AS server

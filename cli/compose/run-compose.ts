@@ -2,9 +2,9 @@
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { devNull, tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { exitCodes, type CliIo } from '../../common/cli/command.ts';
 import { readInput } from '../../common/cli/files.ts';
 import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
@@ -17,6 +17,11 @@ import {
 } from '../../mesh/compose/docker.ts';
 import { composePath, imageSource, meshOptionsOf } from '../../mesh/compose/generate.ts';
 import { createOverride, type Override } from '../../mesh/compose/override.ts';
+import {
+  listPolicyFiles,
+  makePolicyFolder,
+  policyFolderOf,
+} from '../../mesh/compose/policy-files.ts';
 import {
   composeCall,
   findProjectFiles,
@@ -32,7 +37,13 @@ import {
 } from '../../mesh/compose/warnings.ts';
 import { parseComposeLine, rewriteCommand, splitProjectOptions } from './compose-line.ts';
 import { containersOf } from './compose-server.ts';
-import { checkPolicies, folderStampOf, policyFolderLabel } from './policy-folder.ts';
+import {
+  checkPolicies,
+  checkRestart,
+  checkServerCanRead,
+  folderStampOf,
+  policyFolderLabel,
+} from './policy-folder.ts';
 
 /** Resolves with Compose's exit code. Sigil's own messages go to stderr. */
 export async function runCompose(words: readonly string[], version: string, io: CliIo) {
@@ -67,7 +78,8 @@ export async function runCompose(words: readonly string[], version: string, io: 
   }
   if (source === undefined || planned === undefined) return attach(unchanged);
 
-  const { project, mesh, plan, override } = planned;
+  const { project, mesh, plan, override, policies } = planned;
+  checkRestart(line.command, policies);
   if (
     planned.isFolderNew &&
     (await containersOf('sigil-server', env)).some((one) => one.project === project.name)
@@ -78,6 +90,9 @@ export async function runCompose(words: readonly string[], version: string, io: 
     warn([...startWarnings(override, source), ...proxyWarnings(project), ...networkWarnings]);
   }
   if (createsContainers(command) && mesh.hasLocalImages) await buildImages(mesh.images, io);
+  if (createsContainers(command)) await checkServerCanRead(policies, mesh.images.server, env);
+  if ((command === 'up' || planned.isFolderNew) && listPolicyFiles(policies).length === 0)
+    io.stderr.write(`Note: no policy applies, because ${policies} has none.\n`);
   if (command === 'up') warn((await findKernelWarnings(mesh.images.agent, env)) ?? []);
   if (
     command === 'scale' ||
@@ -122,10 +137,10 @@ async function planCommand(words: readonly string[], source: ProjectFiles, versi
     envoy: env['SIGIL_ENVOY_IMAGE'] ?? '',
   };
   const mesh = meshOptionsOf(project, { namespace: '', trustDomain: '', images, version });
-  const policies = resolve(source.folder, project.settings.policies ?? 'sigil-policies');
+  const policies = policyFolderOf(source, project);
   const isFolderNew = createsContainers(command) && !existsSync(policies);
   if (createsContainers(command)) {
-    mkdirSync(policies, { recursive: true });
+    makePolicyFolder(policies);
     await checkPolicies(policies, mesh);
   }
   const plan = rewriteCommand(words, project, randomBytes(3).toString('hex'));
@@ -137,7 +152,7 @@ async function planCommand(words: readonly string[], source: ProjectFiles, versi
     isForTeardown: command === 'down',
     oneOff: plan.oneOff,
   });
-  return { project, mesh, plan, override, isFolderNew };
+  return { project, mesh, plan, override, policies, isFolderNew };
 }
 
 function startWarnings({ services }: Override, { env, generated }: ProjectFiles): string[] {

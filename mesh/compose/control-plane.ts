@@ -61,7 +61,14 @@ export function controlPlane(options: ControlPlaneOptions, tokens = '') {
           serverSocketMount,
           'sigil-console-socket:/run/sigil-console',
           `${workloadsMount}:ro`,
-          { type: 'bind', source: policies, target: '/etc/sigil/policies', read_only: true },
+          {
+            type: 'bind',
+            source: policies,
+            target: '/etc/sigil/policies',
+            read_only: true,
+            // Docker would create a missing folder, and the server would start without policies.
+            bind: { create_host_path: false },
+          },
         ],
         healthcheck: healthcheck('sigil-server', 'healthcheck'),
       },
@@ -127,7 +134,10 @@ exec sigil-agent run -config agent.conf
 `;
 }
 
-/** A laptop sleeps for days, so the CA and the agent's SVID are long-lived. */
+/**
+ * A laptop sleeps for days, so the CA and the agent's SVID are long-lived. The rotation of a CA of
+ * less than five years would cut that SVID short.
+ */
 function serverConfiguration(
   { namespace, trustDomain }: ControlPlaneOptions,
   hasTokens: boolean,
@@ -138,7 +148,7 @@ function serverConfiguration(
   trust_domain = "${trustDomain}"
   data_dir = "/var/lib/sigil"
   socket_path = "/run/sigil-server/private/api.sock"
-  ca_ttl = "8760h"
+  ca_ttl = "87600h"
   agent_ttl = "672h"
   prune_attested_nodes_expired_for = "24h"
 ${issuer}  registration {

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path, { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
@@ -6,6 +6,7 @@ import { parseTrustDomain } from '../../common/spiffe/trust-domain.ts';
 import { nameSchema } from '../workload/workload.ts';
 import type { Environment } from './docker.ts';
 import { createOverride, type OverrideOptions } from './override.ts';
+import { makePolicyFolder, policyFolderOf } from './policy-files.ts';
 import {
   defaultFiles,
   findProjectFiles,
@@ -51,7 +52,7 @@ export async function generateCompose(options: GenerateOptions) {
     refuse(`${source.files.join(', ')}: ${messageOf(cause)}`),
   );
   writeFileSync(output, text);
-  mkdirSync(result.policies, { recursive: true });
+  makePolicyFolder(result.policies);
   return result;
 }
 
@@ -96,10 +97,10 @@ export function composePath(folder: string, target: string, paths = path): strin
 async function planFile(source: ProjectFiles, options: GenerateOptions) {
   const project = { ...(await readProject(source)), ...(await readTemplates(source)) };
   const mesh = meshOptionsOf(project, options);
-  const { policies: own } = project.settings;
+  const projectPolicies = policyFolderOf(source, project);
   const policies =
     options.policies ||
-    (own ? resolve(source.folder, own) : join(dirname(options.output), 'sigil-policies'));
+    (project.settings.policies ? projectPolicies : join(dirname(options.output), 'sigil-policies'));
   const { context, dockerfile } = imageSource();
   const override = createOverride(project, {
     ...mesh,
@@ -114,7 +115,8 @@ async function planFile(source: ProjectFiles, options: GenerateOptions) {
     ...proxyWarnings(project),
     ...keptFileWarnings(project),
   ];
-  return { ...mesh, ...override, ...namedFilesOf(source, options.envFiles), policies, warnings };
+  const files = namedFilesOf(source, options.envFiles);
+  return { ...mesh, ...override, ...files, policies, projectPolicies, warnings };
 }
 
 /** Warns if `-f` names a default file without the override file that Compose would add to it by itself. */

@@ -6,6 +6,7 @@ import { messageOf, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { keyOfObject, type KubeObject } from '../../common/kube/kube-object.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import { findUtf8Text } from '../../common/text/utf8-text.ts';
+import { isManifestPath } from '../../mesh/policy/manifest-path.ts';
 import type { ViewKind } from './kinds.ts';
 import { objectsOfManifests, type Manifest, type ManifestContext } from './manifest-objects.ts';
 
@@ -126,12 +127,9 @@ export class ManifestFolders {
   }
 }
 
-/** Skips hidden files and folders, such as those of editors and of a mounted ConfigMap. */
 async function listFiles(folder: string): Promise<ManifestFile[]> {
   const names = await readdir(folder, { recursive: true });
-  const paths = names
-    .filter((name) => /\.(ya?ml|json)$/i.test(name) && !/(^|\/)\./.test(name))
-    .map((name) => join(folder, name));
+  const paths = names.filter(isManifestPath).map((name) => join(folder, name));
   return Promise.all(
     paths.sort().map(async (path) => {
       const { mtimeMs, ctimeMs, ino, size } = await stat(path);

@@ -1,6 +1,6 @@
 // What `sigil compose` does when a project's folder, files or engine are not as they should be.
 import assert from 'node:assert/strict';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { temporaryFolder } from '../../../testkit/temporary-folder.ts';
@@ -74,9 +74,40 @@ test('the last policies hold when their folder is replaced, and up applies the n
   await until('sigil policy status', /the mounted folder was deleted/);
   assert.match(await sh(call), /denied/);
 
-  assert.match(await sh('rmdir sigil-policies; ! sigil compose up none'), /policies is gone/);
+  assert.match(
+    await sh('rmdir sigil-policies; ! sigil compose restart sigil-server'),
+    /sigil-policies is missing, so nothing was restarted/,
+  );
+  assert.match(await sh('! sigil compose up none'), /policies is gone[^]*no policy applies/);
   assert.doesNotMatch(await sh('sigil compose up --wait; sigil status'), /may be behind/);
   await until(call, /answered/);
+});
+
+test('Docker does not restart the server without the folder of policies, and creates none', async (t) => {
+  await isUp(t);
+  write('sigil-policies/deny.yaml', denyAll);
+  await until(call, /denied/);
+  assert.match(
+    await sh('rm -r sigil-policies; ! docker restart mishaps-sigil-server-1'),
+    /sigil-policies/,
+  );
+  assert.equal(existsSync(join(folder, 'sigil-policies')), false);
+  assert.match(await sh(call), /denied/);
+
+  assert.match(await sh('umask 077; sigil compose up --wait'), /no policy applies/);
+  await until(call, /answered/);
+});
+
+test('up names a folder or file of policies that the server cannot read, and the remedy', async (t) => {
+  await isUp(t);
+  write('sigil-policies/empty.yaml', '');
+  for (const path of ['sigil-policies', 'sigil-policies/empty.yaml']) {
+    const output = await sh(`chmod 750 ${path}; ! sigil compose up --wait`);
+    const [, unreadable, remedy = ''] = /cannot read (\S+); run: (.*)/.exec(output) ?? [];
+    assert.equal(unreadable, join(folder, path), output);
+    await sh(remedy);
+  }
+  await sh('sigil compose up --wait');
 });
 
 test('up warns of the strict services on a network that another project uses', async (t) => {
