@@ -57,12 +57,14 @@ x-sidecar: &sidecar
   image: ${SIGIL_ENVOY_IMAGE:-envoyproxy/envoy:distroless-v1.40.2@sha256:09ca6f2140a61ad8df11779a4a30d52b48433d444466328494f9188c9c35eded}
   user: '101:101'
   read_only: true
-  command:
-    [
+  command: [
       '-c',
       '/etc/envoy/envoy.yaml',
       '--log-level',
       'warning',
+      # Leaves out the notice that allow_custom_methods is work in progress.
+      '--component-log-level',
+      'misc:error',
       '--disable-hot-restart',
       '--concurrency',
       '1',

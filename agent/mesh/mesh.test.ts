@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
+import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { silentLogger as log } from '../../common/log/logger.ts';
 import type { ConnectionTotal } from '../../mesh/connections/connection-total.ts';
 import { staleKey, type Row } from '../../mesh/destinations/table.ts';
@@ -17,6 +18,25 @@ function run(t: TestContext, loop: { run(signal: AbortSignal): Promise<void> }):
   const ending = new AbortController();
   loop.run(ending.signal).catch((error: unknown) => assert.equal(error, ending.signal.reason));
   t.after(() => ending.abort());
+}
+
+for (const [code, expected] of [
+  ['FAILED_PRECONDITION', [0, 1, 1]],
+  ['UNAVAILABLE', [1, 1, 1]],
+] as const) {
+  test(`TableMirror warns once of a first watch that fails with ${code}, ${expected[0] ? 'at once' : 'after a minute'}`, async (t) => {
+    const [clock, warn] = [new FakeClock(), t.mock.fn()];
+    const watch = () => Promise.reject(new SpiffeError(code, 'refused'));
+    const mirror = new TableMirror({ clock, log: { ...log, warn }, watch });
+    run(t, mirror);
+    mirror.connected();
+    const counts = [];
+    for (const ms of [59_000, 1_000, 600_000]) {
+      await clock.advance(ms);
+      counts.push(warn.mock.callCount());
+    }
+    assert.deepEqual(counts, expected);
+  });
 }
 
 test('TableMirror applies only complete changes, and keeps its table through a one-hour outage', async (t) => {

@@ -32,6 +32,7 @@ export class TableMirror {
   readonly #alarm: Alarm;
   #attempt = new AbortController();
   #isFailing = false;
+  #hasWarned = false;
   /** When the table stopped being current; undefined while it is. */
   #outdatedSinceMs: number | undefined = -Infinity;
 
@@ -66,7 +67,8 @@ export class TableMirror {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { watch, log } = this.#options;
+    const { watch, clock, log } = this.#options;
+    let firstFailureMs: number | undefined;
     const backoff = new Backoff({ initialMs: 100, maxMs: 3_000 });
     signal.addEventListener('abort', () => this.#attempt.abort(), { once: true });
     for (let pauseMs = longPauseMs; ;) {
@@ -80,11 +82,19 @@ export class TableMirror {
         pauseMs = hasCode(error, 'UNIMPLEMENTED', 'FAILED_PRECONDITION')
           ? longPauseMs
           : backoff.next();
-        if (!this.#isFailing)
+        firstFailureMs ??= clock.monotonic();
+        // The server refuses an agent without workloads, which is normal while a machine starts.
+        const awaitsFirstWorkload =
+          hasCode(error, 'FAILED_PRECONDITION') &&
+          this.table.version === '' &&
+          clock.monotonic() - firstFailureMs < longPauseMs;
+        if (!awaitsFirstWorkload && !this.#hasWarned) {
           log.warn(
             'Failed to watch the mesh destination table; sidecars keep their configuration',
             { error },
           );
+          this.#hasWarned = true;
+        }
         this.#isFailing = true;
       } finally {
         this.#outdatedSinceMs ??= this.#options.clock.monotonic();
@@ -101,6 +111,7 @@ export class TableMirror {
       if (!receive(change)) return;
       backoff.reset();
       this.#isFailing = false;
+      this.#hasWarned = false;
       if (this.isStale) this.#outdatedSinceMs ??= this.#options.clock.monotonic();
       else this.#outdatedSinceMs = undefined;
       if (wasStale !== this.isStale) this.#options.onRenewed?.();

@@ -1,3 +1,4 @@
+import type { Clock } from '../../common/clock/clock.ts';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { IdentityView } from '../../common/spiffe/identity-view.ts';
 import { workloadHintPrefix, workloadKey } from '../../mesh/destinations/table.ts';
@@ -18,10 +19,7 @@ export function findWorkloadPod(
   caller: AttestedCaller,
   mirror: Pick<TableMirror, 'table' | 'retryNow'>,
 ): SidecarPod | undefined {
-  const key = caller
-    .current()
-    ?.identities.find(({ hint }) => hint.startsWith(workloadHintPrefix))
-    ?.hint.slice(workloadHintPrefix.length);
+  const key = findWorkloadKey(caller);
   if (key === undefined) return undefined;
   const findLabels = () => mirror.table.get(workloadKey(key))?.workload?.labels;
   const first = findLabels();
@@ -40,3 +38,35 @@ export function findWorkloadPod(
     watch: (view, ended) => caller.follow({ view, ended }),
   };
 }
+
+/**
+ * Resolves when the agent knows the caller's MeshWorkload, or after `maxWaitMs`. A sidecar often
+ * starts a moment before the server has read its workload, and Envoy warns of each refused stream.
+ */
+export async function waitForWorkload(
+  caller: AttestedCaller,
+  mirror: Pick<TableMirror, 'table' | 'retryNow'>,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<void> {
+  const endMs = clock.monotonic() + maxWaitMs;
+  while (clock.monotonic() < endMs) {
+    const key = findWorkloadKey(caller);
+    if (key !== undefined) {
+      if (mirror.table.get(workloadKey(key))?.workload) return;
+      mirror.retryNow();
+    }
+    await clock.sleep(pollMs, signal);
+  }
+}
+
+function findWorkloadKey(caller: AttestedCaller): string | undefined {
+  return caller
+    .current()
+    ?.identities.find(({ hint }) => hint.startsWith(workloadHintPrefix))
+    ?.hint.slice(workloadHintPrefix.length);
+}
+
+/** Covers two of the agent's regular syncs. */
+const maxWaitMs = 12_000;
+const pollMs = 200;

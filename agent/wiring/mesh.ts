@@ -7,7 +7,7 @@ import { ConnectionCounts } from '../mesh/connection-counts.ts';
 import { sidecarPod } from '../mesh/sidecar-pod.ts';
 import { SidecarReporter } from '../mesh/sidecar-reporter.ts';
 import { TableMirror } from '../mesh/table-mirror.ts';
-import { findWorkloadPod } from '../mesh/workload-pod.ts';
+import { findWorkloadPod, waitForWorkload } from '../mesh/workload-pod.ts';
 import type { ServerConnection } from './server-connection.ts';
 import type { Workloads } from './workloads.ts';
 
@@ -58,6 +58,8 @@ export function startMesh(
   const podOf = async ({ peer, signal }: Call) => {
     await serving.wait(holdMs, signal);
     const caller = await callers.find(peer);
+    const isInPod = caller.selectors.some(({ type }) => type === 'k8s');
+    if (!isInPod) await waitForWorkload(caller, mirror, clock, signal);
     return findWorkloadPod(caller, mirror) ?? sidecarPod(caller);
   };
   const { trustDomain } = context.config;

@@ -71,8 +71,12 @@ export class LocalMesh {
   }
 
   /** Starts an Envoy with the bootstrap of `envoy bootstrap -mesh`. */
-  startEnvoy(binary: string, options: Omit<BootstrapInput, 'admin_port'>): Promise<RunningEnvoy> {
-    const flags = ['--drain-time-s', '1'];
+  startEnvoy(
+    binary: string,
+    options: Omit<BootstrapInput, 'admin_port'>,
+    moreFlags: readonly string[] = [],
+  ): Promise<RunningEnvoy> {
+    const flags = ['--drain-time-s', '1', ...moreFlags];
     return startEnvoy(this.#workspace, binary, options, renderMeshBootstrap, flags);
   }
 

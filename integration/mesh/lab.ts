@@ -253,7 +253,9 @@ export class Lab {
           .replace('/run/sigil', this.#folder),
       ),
     );
-    const envoy = pod.spawn('--setuid=1337', '--setgid=1337', join(this.#folder, 'envoy'), ...args);
+    // `stop` needs the warnings of deprecated fields, which come from the logger `misc`.
+    const loud = args.map((argument) => (argument === 'misc:error' ? 'misc:warning' : argument));
+    const envoy = pod.spawn('--setuid=1337', '--setgid=1337', join(this.#folder, 'envoy'), ...loud);
     const pid = Number(envoy.pid);
     let { labels = {} } = options;
     const watchers = new Set<() => void>();

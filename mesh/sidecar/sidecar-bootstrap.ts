@@ -63,11 +63,19 @@ export function sidecarArguments(
     ['--service-cluster', kind],
     ['--disable-hot-restart'],
     logLevel === 'debug' ? debugArguments : ['--log-level', logLevel],
+    logLevel === 'warning' ? withoutFieldNotices : [],
     ['--concurrency', String(workers)],
     // How long connections outlive their grant.
     ['--drain-time-s', '1'],
   ].flat();
 }
+
+/**
+ * Envoy's logger `misc` warns at each use of `allow_custom_methods` that the field is work in
+ * progress, and no stable field replaces it. Refused configuration, unknown fields and failed
+ * connections have other loggers. The level `info` shows everything.
+ */
+export const withoutFieldNotices = ['--component-log-level', 'misc:error'];
 
 /** Only the loggers of connections. Those of HTTP, RBAC, Lua and xDS would print headers or secrets. */
 const debugArguments = [

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { warningsIn } from '../../harness/log-warnings.ts';
 import { eventually, when } from '../../harness/poll.ts';
 import { prerequisite } from '../../harness/prerequisite.ts';
 import { ComposeProject } from '../harness/compose-project.ts';
@@ -33,6 +34,10 @@ test('two containers connect with mTLS, and each verifies the other', async () =
     await fetchPage(`http://${await mesh.published('frontend', 8080)}/`),
     verifiedResponse,
   );
+});
+
+test('no container logs a warning at its start', async () => {
+  assert.deepEqual(warningsIn(await mesh.compose(['logs'])), []);
 });
 
 test('the console, with its port published, prints a link that shows the identities', async () => {

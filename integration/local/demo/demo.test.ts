@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync } from 'node:fs';
+import { globSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
+import { warningsIn } from '../../harness/log-warnings.ts';
 import type { ManagedProcess } from '../../harness/managed-process.ts';
 import { Workspace } from '../../harness/workspace.ts';
 
@@ -53,6 +54,19 @@ test('Ctrl-C ends every process of the demo and removes its folder', async () =>
   for (const pid of pids) assert.throws(() => process.kill(pid, 0), { code: 'ESRCH' });
   assert.deepEqual(readdirSync(temporaryFolder('interrupted')), []);
   assert.ok(!demo.output.includes('failed:'), demo.output.slice(-2000));
+});
+
+test('the server, the agent and both Envoys of the demo start without a warning', async () => {
+  const demo = startDemo('quiet');
+  await demo.printed(/new serial/);
+  const logs = globSync(`${temporaryFolder('quiet')}/*/logs/*`).map((path) =>
+    readFileSync(path, 'utf8'),
+  );
+  demo.kill('SIGINT');
+  await demo.ended();
+
+  assert.match(logs.join('\n'), /The mesh table is complete/);
+  assert.deepEqual(logs.flatMap(warningsIn), []);
 });
 
 test('an unknown option is refused before anything starts', async () => {

@@ -1,3 +1,5 @@
+import { renderBootstrap } from '../../../envoy/bootstrap.ts';
+import { withoutFieldNotices } from '../../../mesh/sidecar/sidecar-bootstrap.ts';
 import { freePort } from '../../../testkit/network/free-port.ts';
 import type { RunningAgent } from '../../harness/agent.ts';
 import { startEnvoy } from '../../harness/envoy.ts';
@@ -31,11 +33,15 @@ export async function startWebAndOrders(
 ): Promise<SidecarPair> {
   const { ordersPort, peers } = shop;
   const service = await startHttpService(workspace);
-  const orders = await shop.mesh.startEnvoy(shop.orders.binary, {
-    node_id: 'orders',
-    socket_path: agent.socketPath,
-    inbound: [{ address: '127.0.0.1', port: ordersPort, app_port: service.port, allow: [peers] }],
-  });
+  const orders = await shop.mesh.startEnvoy(
+    shop.orders.binary,
+    {
+      node_id: 'orders',
+      socket_path: agent.socketPath,
+      inbound: [{ address: '127.0.0.1', port: ordersPort, app_port: service.port, allow: [peers] }],
+    },
+    withoutFieldNotices,
+  );
   const { envoy: web, ports } = await startCaller(workspace, agent, shop, 'web');
   return { webId: shop.web.id, ordersId: shop.orders.id, web, orders, ordersPort, service, ports };
 }
@@ -48,10 +54,16 @@ export async function startCaller(
   name: 'web' | 'reports',
 ) {
   const ports = { pooled: await freePort(), fresh: await freePort() };
-  const envoy = await startEnvoy(workspace, shop[name].binary, {
-    node_id: name,
-    socket_path: agent.socketPath,
-    upstreams: upstreamsTo(shop.orders.id, shop.ordersPort, ports),
-  });
+  const envoy = await startEnvoy(
+    workspace,
+    shop[name].binary,
+    {
+      node_id: name,
+      socket_path: agent.socketPath,
+      upstreams: upstreamsTo(shop.orders.id, shop.ordersPort, ports),
+    },
+    renderBootstrap,
+    withoutFieldNotices,
+  );
   return { envoy, ports };
 }

@@ -1,6 +1,6 @@
 # Written by npm run generate:golden. "= POD/…/NAME" stands for an equal part, at its first place.
 # Warning: new bytes in a served listener close the connections of running sidecars when their agent is upgraded.
-arguments: --service-cluster sigil-sidecar --disable-hot-restart --log-level warning --concurrency 1 --drain-time-s 1 --service-node $(POD_NAMESPACE)/$(POD_NAME) --config-yaml
+arguments: --service-cluster sigil-sidecar --disable-hot-restart --log-level warning --component-log-level misc:error --concurrency 1 --drain-time-s 1 --service-node $(POD_NAMESPACE)/$(POD_NAME) --config-yaml
 bootstrap:
   node: {metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 0s, httpPorts: "", signals: blocks}}
   admin:
