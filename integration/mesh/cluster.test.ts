@@ -7,6 +7,7 @@ import { helmPath } from '../../scripts/chart/render.ts';
 import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
 import { Deployment } from '../kubernetes/deployment.ts';
 import { startTraffic } from '../kubernetes/traffic.ts';
+import { warningsIn } from '../harness/log-warnings.ts';
 import { eventually } from '../harness/poll.ts';
 import { prerequisite } from '../harness/prerequisite.ts';
 import { sigilFunctionWithoutDocker } from '../harness/programs.ts';
@@ -147,12 +148,19 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
       },
     );
 
-    test('the Kubernetes tutorial prints what its page shows', () =>
-      followTutorial('kubernetes', 'Start two applications in the mesh', (commands) =>
-        sh(
+    test('the Kubernetes tutorial prints what its page shows, and its sidecars start without a warning', async () => {
+      let log: string | undefined;
+      await followTutorial('kubernetes', 'Start two applications in the mesh', async (commands) => {
+        if (commands.includes('policy suggest'))
+          log = await sh(
+            'for app in web orders; do kubectl -n demo logs deployment/$app -c sigil-proxy; done',
+          );
+        return sh(
           `${sigilFunctionWithoutDocker}\n${commands.replaceAll('/tmp/', `${sigil.cluster.folder}/`)}`,
-        ),
-      ));
+        );
+      });
+      assert.deepEqual(warningsIn(log ?? assert.fail('the logs were not read')), []);
+    });
 
     test('the policies that were suggested in Compose fit the same applications in the cluster', async (t) => {
       await shopRuns(t);
