@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { chmodSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import {
@@ -12,17 +12,29 @@ import { versionAbove } from '../common/cli/version.ts';
 import { systemClock } from '../common/clock/clock.ts';
 import { generateCompose } from '../mesh/compose/generate.ts';
 import { networkServiceOf } from '../mesh/compose/override.ts';
+import { listPolicyFiles } from '../mesh/compose/policy-files.ts';
 import { defaultImages, type SigilImages } from './containers.ts';
 import { provideImages } from './images.ts';
+import {
+  policyFilesOf,
+  readPolicyFiles,
+  writePolicyFiles,
+  type PolicyFiles,
+} from './policy-files.ts';
 
 export interface ComposeMeshOptions {
   /** The project's Compose files. */
   readonly files: readonly [string, ...string[]];
-  /** MeshPolicy documents as YAML. */
+  /**
+   * Starts the mesh that `sigil compose up` would: with a copy of the project's policies, its trust
+   * domain, and the variables `SIGIL_DOCKER_SOCKET` and `SIGIL_*_IMAGE`. Other options still win.
+   */
+  readonly useProjectSettings?: boolean;
+  /** MeshPolicy documents as YAML, instead of the project's. */
   readonly policies?: string;
   /** The project's name unless given. */
   readonly namespace?: string;
-  /** `test.sigil` unless given. */
+  /** By default `test.sigil`, or the project's with `useProjectSettings`. */
   readonly trustDomain?: string;
   readonly images?: SigilImages;
   /** Of the Docker engine, on its own machine; `/var/run/docker.sock` unless given. */
@@ -38,7 +50,7 @@ export interface ComposeMesh extends AsyncDisposable {
   /** Runs a command of `sigil-server`, such as `mesh prove`, and resolves with its output. Rejects if it fails. */
   server(...args: readonly string[]): Promise<string>;
   /**
-   * Replaces the policies, and resolves when every sidecar has accepted the new ones. Rejects with line and key if they are
+   * Replaces all policies, and resolves when every sidecar has accepted the new ones. Rejects with line and key if they are
    * invalid; the earlier ones then stay.
    */
   setPolicies(policies: string): Promise<void>;
@@ -47,14 +59,30 @@ export interface ComposeMesh extends AsyncDisposable {
 }
 
 /** Starts an unchanged Compose project with sidecars and policies, and waits as `docker compose up --wait` does. Rejects with line and key if the policies are invalid. */
-export async function startComposeMesh(options: ComposeMeshOptions): Promise<ComposeMesh> {
+export async function startComposeMesh(given: ComposeMeshOptions): Promise<ComposeMesh> {
+  const options = given.useProjectSettings ? withVariables(given, process.env) : given;
   const images = { ...defaultImages, ...options.images };
   await provideImages(images);
   const folder = mkdtempSync(join(tmpdir(), 'sigil-compose-'));
+  const [output, policyFolder] = [join(folder, 'compose.sigil.yaml'), join(folder, 'policies')];
   const removeFolder = () => rmSync(folder, { recursive: true, force: true });
   let started: StartedDockerComposeEnvironment;
+  let validPolicies: PolicyFiles;
   try {
-    started = await up(options, images, folder);
+    const { projectPolicies } = await generateCompose({
+      files: options.files,
+      envFiles: [],
+      env: process.env,
+      output,
+      policies: policyFolder,
+      namespace: options.namespace ?? '',
+      trustDomain: options.trustDomain ?? (options.useProjectSettings ? '' : 'test.sigil'),
+      images,
+      version: versionAbove(import.meta.url),
+    });
+    validPolicies = choosePolicies(options, projectPolicies);
+    writePolicyFiles(policyFolder, validPolicies);
+    started = await up(options, output, validPolicies.size > 0);
   } catch (error) {
     removeFolder();
     throw error;
@@ -69,7 +97,6 @@ export async function startComposeMesh(options: ComposeMeshOptions): Promise<Com
   const stop = async () => {
     await started.down({ removeVolumes: true }).finally(removeFolder);
   };
-  let validPolicies = options.policies ?? '';
   return {
     container,
     address(service, port) {
@@ -78,12 +105,13 @@ export async function startComposeMesh(options: ComposeMeshOptions): Promise<Com
     },
     server: (...args) => runServer(started, args),
     async setPolicies(policies) {
-      writePolicies(folder, policies);
+      const files = policyFilesOf(policies);
+      writePolicyFiles(policyFolder, files);
       const error = await awaitPolicies(started);
-      if (error === '') validPolicies = policies;
+      if (error === '') validPolicies = files;
       else {
         // While the file is invalid, the server's commands fail and no service can join.
-        writePolicies(folder, validPolicies);
+        writePolicyFiles(policyFolder, validPolicies);
         await awaitPolicies(started);
         throw new Error(`the policies are invalid: ${error}`);
       }
@@ -93,23 +121,43 @@ export async function startComposeMesh(options: ComposeMeshOptions): Promise<Com
   };
 }
 
-async function up(options: ComposeMeshOptions, images: Required<SigilImages>, folder: string) {
-  const [output, policies] = [join(folder, 'compose.sigil.yaml'), join(folder, 'policies')];
-  mkdirSync(policies);
-  // The server runs as another user.
-  chmodSync(policies, 0o755);
-  writePolicies(folder, options.policies ?? '');
-  await generateCompose({
-    files: options.files,
-    envFiles: [],
-    env: process.env,
-    output,
-    policies,
-    namespace: options.namespace ?? '',
-    trustDomain: options.trustDomain ?? 'test.sigil',
-    images,
-    version: versionAbove(import.meta.url),
-  });
+/** Fills in the options for which `sigil compose` reads a variable. */
+function withVariables(options: ComposeMeshOptions, env: NodeJS.ProcessEnv): ComposeMeshOptions {
+  const images = {
+    server: env['SIGIL_SERVER_IMAGE'] || defaultImages.server,
+    agent: env['SIGIL_AGENT_IMAGE'] || defaultImages.agent,
+    envoy: env['SIGIL_ENVOY_IMAGE'] || defaultImages.envoy,
+    ...options.images,
+  };
+  const dockerSocketPath = options.dockerSocketPath ?? env['SIGIL_DOCKER_SOCKET'];
+  return { ...options, images, ...(dockerSocketPath && { dockerSocketPath }) };
+}
+
+/** Returns the policies to start with. Warns if there are none, but the test may expect some. */
+function choosePolicies(options: ComposeMeshOptions, projectFolder: string): PolicyFiles {
+  if (options.policies !== undefined) return policyFilesOf(options.policies);
+  const warn = (reason: string) =>
+    process.emitWarning(`startComposeMesh applies no policy: ${reason}`, 'SigilWarning');
+  if (options.useProjectSettings) {
+    const files = readPolicyFiles(projectFolder);
+    if (files.size === 0) warn(`${projectFolder} has none`);
+    return files;
+  }
+  if (mayHavePolicies(projectFolder))
+    warn(`it ignores ${projectFolder}; pass useProjectSettings: true, or policies: '' for none`);
+  return new Map();
+}
+
+/** A folder that cannot be read must not fail a test that does not use it. */
+function mayHavePolicies(folder: string): boolean {
+  try {
+    return listPolicyFiles(folder).length > 0;
+  } catch {
+    return true;
+  }
+}
+
+async function up(options: ComposeMeshOptions, output: string, hasPolicies: boolean) {
   const files = [...options.files.map((file) => resolve(file)), output];
   const environment = new DockerComposeEnvironment(dirname(resolve(options.files[0])), files)
     .withProjectName(`sigil-${randomBytes(6).toString('hex')}`)
@@ -117,7 +165,7 @@ async function up(options: ComposeMeshOptions, images: Required<SigilImages>, fo
     .withClientOptions({ commandOptions: ['--wait'] })
     // Compose has done the waiting.
     .withDefaultWaitStrategy(Wait.forAll([]));
-  if (options.policies) {
+  if (hasPolicies) {
     // With invalid policies no sidecar gets ready, and Compose would wait for minutes without saying why.
     const serverOnly = await environment.up(['sigil-server']);
     await runServer(serverOnly, ['mesh', 'status']).catch(async (error: unknown) => {
@@ -135,15 +183,7 @@ async function runServer(started: StartedDockerComposeEnvironment, args: readonl
   throw new Error(`sigil-server ${args.join(' ')} exited with ${exitCode}: ${output}`);
 }
 
-/** Replaces the file in one step. The server skips the hidden one. */
-function writePolicies(folder: string, text: string): void {
-  const hidden = join(folder, 'policies', '.new');
-  writeFileSync(hidden, text);
-  chmodSync(hidden, 0o644);
-  renameSync(hidden, join(folder, 'policies', 'policies.yaml'));
-}
-
-/** Waits until the sidecars have accepted the present file. Resolves with the server's reason if it refuses the file, or else with ''. */
+/** Waits until the sidecars have accepted the present files. Resolves with the server's reason if it refuses them, or else with ''. */
 async function awaitPolicies(started: StartedDockerComposeEnvironment): Promise<string> {
   const endMs = systemClock.monotonic() + policyDeadlineMs;
   for (;;) {

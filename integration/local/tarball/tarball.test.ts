@@ -180,17 +180,18 @@ test("sigil/testing loads with only testcontainers added, and its declarations c
   ]);
   assert.match(stderr, /sigil\/testing needs Node 22 or newer, this is 20\./);
 
-  const samples = ['local-development', 'compose'].map((page) => {
-    const text = readFileSync(join(installed.root, 'docs', `${page}.md`), 'utf8');
-    return /^import .* from 'sigil\/testing';\n[^]*?(?=^```)/m.exec(text)?.[0] ?? assert.fail(page);
-  });
+  const page = readFileSync(join(installed.root, 'docs/testing.md'), 'utf8');
+  const samples = page.match(/(?<=^```js\n)[^]*?(?=^```)/gm) ?? assert.fail('no samples');
   // A missing declaration file would turn the bootstrap's type into `any`, and the error would be absent.
-  const mistake = `// @ts-expect-error
-    await sigil.startEnvoy({ alias: 'a', labels: {}, bootstrap: { node_id: 1 } });`;
-  const source = ["const policiesAsYaml = '';", ...samples, mistake].join('\n');
-  writeFileSync(join(project, 'samples.mts'), source);
+  const mistake = `import { startSigil } from 'sigil/testing';
+    // @ts-expect-error
+    await (await startSigil()).startEnvoy({ alias: 'a', labels: {}, bootstrap: { node_id: 1 } });`;
+  const files = [...samples, mistake].map((source, index) => {
+    writeFileSync(join(project, `sample-${index}.mts`), source);
+    return `sample-${index}.mts`;
+  });
   await runCliOrFail([
-    ...[...inProject, join(projectRoot, 'node_modules/typescript/bin/tsc'), 'samples.mts'],
+    ...[...inProject, join(projectRoot, 'node_modules/typescript/bin/tsc'), ...files],
     ...['--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--target', 'esnext'],
     ...['--types', 'node', '--typeRoots', join(projectRoot, 'node_modules/@types')],
   ]);
