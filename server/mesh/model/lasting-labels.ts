@@ -7,10 +7,14 @@ export type Label = [key: string, value: string];
 /** Returns the labels that belong neither to one pod nor to one run or release, sorted by key. */
 export function lastingLabels(workload: string, labels: Labels): Label[] {
   const name = nameOf(workload);
-  const namesRun = (value: string) => value === name && generatedSuffix.test(name);
+  const keepsName = lastingKind.test(workload);
+  const looksGenerated = ([key, value]: Label) => {
+    // The name of a Deployment may have any form, such as orders-pgsql or tenant-10000001.
+    if (keepsName && (isNaming(key) || value === name)) return false;
+    return uniqueValue.test(value) || (value === name && generatedSuffix.test(name));
+  };
   return Object.entries(labels)
-    .filter(([key, value]) => !changingKey.test(key) && !uniqueValue.test(value))
-    .filter(([, value]) => !namesRun(value))
+    .filter((label) => !changingKey.test(label[0]) && !looksGenerated(label))
     .sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
@@ -50,6 +54,7 @@ function nameOf(workload: string): string {
   return workload.slice(workload.lastIndexOf('/') + 1);
 }
 
+const lastingKind = /^[^/]+\/(Deployment|StatefulSet|DaemonSet|CronJob|MeshWorkload)\//;
 const changingKey =
   /(^|\/)(chart|controller-uid|job-name|job-completion-index|pod-name|pod-index|pod-template-generation)$|(^|[-_./])(hash|version|revision|commit|build|sha|tag)$/;
 /** A timestamp, a UUID or a digest. */

@@ -44,28 +44,33 @@ function scopeOf(workload: JoinedWorkload, index: WorkloadIndex, ofOwner: unknow
   const given = selection.podSelector as { matchExpressions?: readonly object[] };
   const expressions = [...(given.matchExpressions ?? [])];
   const excluded = new Map<string, string[]>();
+  const required = new Map<string, string>();
   const alsoSelected: string[] = [];
   const others = selection.selected.keys().filter((other) => other !== workload);
   for (const other of others.take(maxExcluded)) {
-    const [key, value = ''] = findDifference(workload, other) ?? [];
-    if (key === undefined) alsoSelected.push(other.name);
-    else excluded.set(key, [...new Set([...(excluded.get(key) ?? []), value])]);
+    const [key, value = ''] = findLabelOfOnly(other, workload) ?? [];
+    const own = findLabelOfOnly(workload, other);
+    if (key !== undefined) excluded.set(key, [...new Set([...(excluded.get(key) ?? []), value])]);
+    else if (own !== undefined) required.set(...own);
+    else alsoSelected.push(other.name);
   }
   if (selection.overlaps > maxExcluded)
     alsoSelected.push(`${selection.overlaps - maxExcluded} more`);
   for (const [key, values] of excluded) expressions.push({ key, operator: 'NotIn', values });
-  const podSelector = excluded.size > 0 ? { ...given, matchExpressions: expressions } : given;
+  for (const [key, value] of required) expressions.push({ key, operator: 'In', values: [value] });
+  const podSelector =
+    excluded.size + required.size > 0 ? { ...given, matchExpressions: expressions } : given;
   return { podSelector, alsoSelected, isOnlyTarget };
 }
 
-/** Returns a lasting label that all pods of `other` have, and none of `workload`. */
-function findDifference(workload: ObservedWorkload, other: ObservedWorkload): Label | undefined {
-  const differences = lastingLabels(other.name, other.members[0]?.labels ?? {}).filter(
+/** Returns a lasting label that all pods of `workload` have, and none of `other`. */
+function findLabelOfOnly(workload: ObservedWorkload, other: ObservedWorkload): Label | undefined {
+  const differences = lastingLabels(workload.name, workload.members[0]?.labels ?? {}).filter(
     ([key, value]) =>
-      other.members.every(({ labels }) => labels[key] === value) &&
-      workload.members.every(({ labels }) => labels[key] !== value),
+      workload.members.every(({ labels }) => labels[key] === value) &&
+      other.members.every(({ labels }) => labels[key] !== value),
   );
-  return differences.find((label) => !isDoubtful(other.name, label)) ?? differences[0];
+  return differences.find((label) => !isDoubtful(workload.name, label)) ?? differences[0];
 }
 
 /** The CRD takes 16 expressions. */

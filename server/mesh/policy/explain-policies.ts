@@ -18,7 +18,7 @@ export function explainWithPolicies(
   scopes?: Scopes,
 ) {
   const [ownId] = mesh.objects.idsOf(from);
-  return explainCall(mesh, from, to).map(({ address: called = '', backends, ...path }) => {
+  return explainCall(mesh, from, to).map(({ address: called = '', backends, unready, ...path }) => {
     const address = from.addresses.find((one) => one.includes(':') === called.includes(':'));
     const callers =
       { mtls: mesh.objects.idsOf(from), plain: [plaintextCaller] }[path.outcome as string] ?? [];
@@ -49,9 +49,14 @@ export function explainWithPolicies(
     const distinct = new Map(
       verdicts.flatMap((one) => (one === undefined ? [] : [[one.message, one]])),
     );
+    const ready = isDenied ? { outcome: 'denied' as const, message: denialMessage(path) } : path;
     return {
       ...path,
-      ...(isDenied && { outcome: 'denied' as const, message: denialMessage(path) }),
+      ...ready,
+      ...(unready !== undefined && {
+        outcome: 'reset' as const,
+        message: `${unready}. Once one is, the call is ${ready.outcome}: ${ready.message}`,
+      }),
       policies: [...distinct.values()].slice(0, maxVerdicts),
     };
   });

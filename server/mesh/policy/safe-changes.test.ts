@@ -163,3 +163,41 @@ test('connections advises a new policy in mode Audit while only an audited defau
       /apply \{.*"matchLabels":\{"app":"orders"\}\},"mode":"Audit"/,
     );
   }));
+
+test('suggest keeps the label app of a workload whose name only looks generated', (t) =>
+  withReportingShop(t, async (shop) => {
+    const names = ['orders-pgsql', 'tenant-10000001'];
+    await storeFacts(
+      shop,
+      names.flatMap((app) => runFacts(`shop/StatefulSet/${app}`, { app, team: 'shop' })),
+    );
+    const out = await suggest(shop);
+    for (const app of names) assert.ok(out.includes(`{ matchLabels: { app: ${app} } }`), out);
+  }));
+
+test("advice narrows its selector by the workload's own label if another workload has fewer", (t) =>
+  withReportingShop(t, async (shop) => {
+    await shop.after(ownedPod('cart-0', 'StatefulSet', 'cart', { app: 'cart', tier: 'front' }));
+    await shop.after(ownedPod('cart-admin-0', 'StatefulSet', 'cart-admin', { app: 'cart' }));
+    shop.cluster.put('/apis/apps/v1/namespaces/shop/statefulsets', {
+      metadata: { name: 'cart', uid: '' },
+      spec: { selector: { matchLabels: { app: 'cart' } } },
+    });
+    await shop.apply(defaultDeny);
+    const { out } = await shop.run('mesh explain $SOCKET -from shop/web -to shop/cart');
+    assert.match(out, /"key":"tier","operator":"In","values":\["front"\]/);
+    assert.doesNotMatch(out, /cart-admin/);
+  }));
+
+test("suggest does not give a Rollout the selector of a Deployment's ReplicaSet", (t) =>
+  withReportingShop(t, async (shop) => {
+    const labels = { app: 'rollout', 'rollouts-pod-template-hash': '6f7d2' };
+    await shop.after(ownedPod('cart-1', 'ReplicaSet', 'cart-6f7d2', labels));
+    shop.cluster.put('/apis/apps/v1/namespaces/shop/replicasets', {
+      metadata: { name: 'cart-9b8c7', uid: '', ownerReferences: [{ kind: 'Deployment' }] },
+      spec: { selector: { matchLabels: { app: 'former', 'pod-template-hash': '9b8c7' } } },
+    } as KubeObject);
+    const out = await suggest(shop);
+    assert.match(out, /app: rollout/);
+    assert.doesNotMatch(out, /former/);
+  }));

@@ -50,9 +50,14 @@ export async function readOwnerSelectors(
     const { items } = (await client.get(path, signal).catch(() => ({ items: [] }))) as {
       items: KubeObject[];
     };
-    return items.map(({ metadata, spec }) =>
-      lastingSelector(`${namespace}/${kind}/${metadata.name}`, spec?.['selector']),
-    );
+    // A Deployment and a Rollout may have the same name, as they do during a migration.
+    const isOfDeployment = ({ metadata }: KubeObject) =>
+      metadata.ownerReferences?.some((owner) => owner.kind === 'Deployment');
+    return items
+      .filter((item) => !isOfDeployment(item))
+      .map(({ metadata, spec }) =>
+        lastingSelector(`${namespace}/${kind}/${metadata.name}`, spec?.['selector']),
+      );
   });
   return new Map((await Promise.all(lists)).flat());
 }

@@ -23,6 +23,13 @@ test('explain says that no pod of a Service is ready, unless the Service publish
     assert.match((await run(explain)).out, /:80\n {2}mtls: /);
   }));
 
+test('explain says that a call will be denied once a pod of the Service is ready', (t) =>
+  withReportingShop(t, async ({ after, apply, run }) => {
+    await after(unready);
+    await apply(meshPolicy('shop/orders', []));
+    assert.match((await run(explain)).out, /is ready. Once one is, the call is denied/);
+  }));
+
 const crashed = (terminated: object) => ({
   state: { waiting: { reason: 'CrashLoopBackOff' } },
   lastState: { terminated },

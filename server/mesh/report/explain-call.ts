@@ -20,6 +20,8 @@ type Mesh = Federation &
 interface Verdict {
   readonly outcome: 'mtls' | 'plain' | 'refused' | 'reset';
   readonly message: string;
+  /** Why the call is reset for now. `outcome` and `message` hold once that cause is gone. */
+  readonly unready?: string;
 }
 
 interface ExplainedRoute extends Verdict {
@@ -116,10 +118,7 @@ function withReadiness({ objects }: Mesh, route: Route, verdict: Verdict): Verdi
       ...verdict,
       message: `${verdict.message}; but no pod of the Service that you may see is ready${cause}`,
     };
-  return {
-    outcome: 'reset',
-    message: `no pod of the Service is ready${cause}. Once one is, the call is ${verdict.outcome}: ${verdict.message}`,
-  };
+  return { ...verdict, unready: `no pod of the Service is ready${cause}` };
 }
 
 /** A hand-written EndpointSlice chooses the port. Unless the Service's target port matches one, any declared port is possible. */
