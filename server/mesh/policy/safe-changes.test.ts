@@ -194,9 +194,13 @@ test("suggest does not give a Rollout the selector of a Deployment's ReplicaSet"
     const labels = { app: 'rollout', 'rollouts-pod-template-hash': '6f7d2' };
     await shop.after(ownedPod('cart-1', 'ReplicaSet', 'cart-6f7d2', labels));
     shop.cluster.put('/apis/apps/v1/namespaces/shop/replicasets', {
-      metadata: { name: 'cart-9b8c7', uid: '', ownerReferences: [{ kind: 'Deployment' }] },
+      metadata: {
+        name: 'cart-9b8c7',
+        uid: '',
+        ownerReferences: [{ kind: 'Deployment', name: 'cart' }],
+      },
       spec: { selector: { matchLabels: { app: 'former', 'pod-template-hash': '9b8c7' } } },
-    } as KubeObject);
+    });
     const out = await suggest(shop);
     assert.match(out, /app: rollout/);
     assert.doesNotMatch(out, /former/);
