@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import type { KubeObject } from '../../common/kube/kube-object.ts';
 import { hostAndPort } from '../../common/text/host-port.ts';
-import { explainWithPolicies } from '../../server/mesh/policy/explain-policies.ts';
+import { explainWithPolicies } from '../../server/mesh/policy-report/explain-policies.ts';
 import { policyFile, withReportingShop } from '../../testkit/mesh/mesh-reports.ts';
 import { meshPolicy } from '../../testkit/mesh/mesh-world.ts';
 import { idOf } from '../../testkit/mesh/mesh.ts';

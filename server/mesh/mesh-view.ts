@@ -1,7 +1,7 @@
 import type { Logger } from '../../common/log/logger.ts';
 import type { ObjectsView } from './model/mesh-objects.ts';
 import type { ObservationsView } from './observations/observation-mirror.ts';
-import type { SidecarStates } from './policy/sidecar-states.ts';
+import type { SidecarStates } from './policy-report/sidecar-states.ts';
 import type { ReportInput } from './report/report-input.ts';
 import type { TableUpdater } from './table-updater.ts';
 

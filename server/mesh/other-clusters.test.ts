@@ -7,7 +7,7 @@ import { meshPod, meshPolicy, meshService, meshWorld } from '../../testkit/mesh/
 import { idOf } from '../../testkit/mesh/mesh.ts';
 import { objectOf, settingsOf, type TestObject } from '../../testkit/server/registrar.ts';
 import { objectsOfManifests } from '../cluster/manifest-objects.ts';
-import { explainWithPolicies } from './policy/explain-policies.ts';
+import { explainWithPolicies } from './policy-report/explain-policies.ts';
 import { findMeshStatus } from './report/pod-mesh-status.ts';
 
 const partnerId = 'spiffe://partner.test/orders';

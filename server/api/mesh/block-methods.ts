@@ -11,7 +11,7 @@ import type { BlockIndex } from '../../cache/block-index.ts';
 import type { EntryIndex } from '../../cache/entry-index.ts';
 import type { Block, BlockStore } from '../../datastore/block-store.ts';
 import type { MeshView } from '../../mesh/mesh-view.ts';
-import { blockReport } from '../../mesh/policy/block-report.ts';
+import { blockReport } from '../../mesh/policy-report/block-report.ts';
 import { runReport } from '../../mesh/report/run-report.ts';
 
 interface BlockOptions {

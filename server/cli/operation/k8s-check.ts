@@ -3,7 +3,7 @@ import { memoryLimitBytes } from '../../../common/process/own-process.ts';
 import { checkMesh } from '../../mesh/check.ts';
 import { checkMemory } from '../../mesh/memory-check.ts';
 import { checkNodes } from '../../mesh/nodes/node-check.ts';
-import { checkPolicyCrd, policyRights } from '../../mesh/policy/install-check.ts';
+import { checkPolicyCrd, policyRights } from '../../mesh/policy-report/install-check.ts';
 import { registrarRights } from '../../registrar/needed-rights.ts';
 import { checkRunningServer } from '../check/running-server.ts';
 import { checkStoredTraffic, countObservedRows } from '../check/traffic-findings.ts';

@@ -1,7 +1,7 @@
 import type { MeshView } from '../../mesh/mesh-view.ts';
 import type { Policy } from '../../mesh/policy/resolve-policy.ts';
-import { statusIn, type PolicyStatus } from '../../mesh/policy/policy-status.ts';
-import { flowText } from '../../mesh/policy/policy-text.ts';
+import { statusIn, type PolicyStatus } from '../../mesh/policy-report/policy-status.ts';
+import { flowText } from '../../mesh/policy-report/policy-text.ts';
 import type { Steps } from '../../mesh/report/steps.ts';
 import type { Cell, Sheet, Verdict } from '../sheet.ts';
 import { assessEnforce } from '../survey/enforce.ts';

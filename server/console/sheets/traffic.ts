@@ -1,5 +1,5 @@
-import { explainWithPolicies } from '../../mesh/policy/explain-policies.ts';
-import { accessOf } from '../../mesh/policy/verdict.ts';
+import { explainWithPolicies } from '../../mesh/policy-report/explain-policies.ts';
+import { accessOf } from '../../mesh/policy-report/verdict.ts';
 import { namespaceFindings } from '../../mesh/report/namespace-findings.ts';
 import { groupSteps, mapSteps, type Steps } from '../../mesh/report/steps.ts';
 import type { Section, Sheet } from '../sheet.ts';

@@ -1,7 +1,7 @@
 import type { MeshView } from '../../mesh/mesh-view.ts';
 import { knownConnections } from '../../mesh/observations/connections.ts';
 import { namespaceOf, stableName } from '../../mesh/observations/fact.ts';
-import { judgeConnection } from '../../mesh/policy/verdict.ts';
+import { judgeConnection } from '../../mesh/policy-report/verdict.ts';
 import type { Connection } from '../../mesh/report/connection-log.ts';
 import { mapSteps, type ResultOf } from '../../mesh/report/steps.ts';
 import type { Link, Verdict } from '../sheet.ts';

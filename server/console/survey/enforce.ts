@@ -1,7 +1,7 @@
 import type { MeshView } from '../../mesh/mesh-view.ts';
 import { namespaceGaps, watchedSinceMs } from '../../mesh/observations/coverage.ts';
-import { callerName } from '../../mesh/policy/check-calls.ts';
-import { checkPolicies } from '../../mesh/policy/check-policies.ts';
+import { callerName } from '../../mesh/policy-report/check-calls.ts';
+import { checkPolicies } from '../../mesh/policy-report/check-policies.ts';
 import { findAuditGap } from '../../mesh/policy/size-limit.ts';
 import type { Steps } from '../../mesh/report/steps.ts';
 import type { Verdict } from '../sheet.ts';

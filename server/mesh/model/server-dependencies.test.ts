@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { meshPod, meshPolicy, meshService, meshWorld } from '../../../testkit/mesh/mesh-world.ts';
-import { statusIn } from '../policy/policy-status.ts';
+import { statusIn } from '../policy-report/policy-status.ts';
 
 test("a policy's status warns of a selected pod that serves the server's database, by each name of its Service", async (t) => {
   const world = await meshWorld(t);

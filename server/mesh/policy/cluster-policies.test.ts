@@ -11,7 +11,7 @@ import {
 import { meshNamespace, meshPod, meshPolicy, meshWorld } from '../../../testkit/mesh/mesh-world.ts';
 import { objectOf } from '../../../testkit/server/registrar.ts';
 import { createExpandedTable } from './expanded-table.ts';
-import type { PolicyStatus } from './policy-status.ts';
+import type { PolicyStatus } from '../policy-report/policy-status.ts';
 
 const clusterPolicy = (name: string, rules: readonly object[], spec: object = {}) => ({
   apiVersion: 'sigil.dev/v1alpha1',

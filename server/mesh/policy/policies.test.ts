@@ -7,7 +7,7 @@ import { meshNamespace, meshPod, meshPolicy, meshWorld } from '../../../testkit/
 import { idOf } from '../../../testkit/mesh/mesh.ts';
 import { objectOf, ruleOf } from '../../../testkit/server/registrar.ts';
 import type { ClusterMesh } from '../cluster-mesh.ts';
-import type { PolicyStatus } from './policy-status.ts';
+import type { PolicyStatus } from '../policy-report/policy-status.ts';
 
 const path = meshPoliciesPath('');
 const accounts = ['shop/web', 'shop/orders', 'billing/web', 'billing/report'];

@@ -1,6 +1,6 @@
 import { workloadConnections } from '../observations/connections.ts';
 import { namespaceOf, stableName } from '../observations/fact.ts';
-import { judgeConnection } from '../policy/verdict.ts';
+import { judgeConnection } from '../policy-report/verdict.ts';
 import type { Connection } from './connection-log.ts';
 import type { ReportInput } from './report-input.ts';
 import type { Steps } from './steps.ts';

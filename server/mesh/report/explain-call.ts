@@ -11,7 +11,7 @@ import { findMissingBundle, foreignDomainsOf, type Federation } from '../model/f
 import { isInNetworks, resetsPlaintext } from '../model/plaintext-networks.ts';
 import { findPlainCause, refusesPlain, type Backend, type Route } from '../model/routes.ts';
 import { maxPorts, overBudgetCause } from '../model/route-budget.ts';
-import { blockHint, blockText } from '../policy/blocks.ts';
+import { blockHint, blockText } from '../policy-report/blocks.ts';
 import type { ReportInput } from './report-input.ts';
 
 type Mesh = Federation &

@@ -4,7 +4,7 @@ import type { Pod, Service } from '../model/facts.ts';
 import { overBudgetCause } from '../model/route-budget.ts';
 import { findDependencyPods } from '../model/server-dependencies.ts';
 import { namespaceGaps } from '../observations/coverage.ts';
-import { observedWorkloads } from '../policy/observed-workloads.ts';
+import { observedWorkloads } from '../policy-report/observed-workloads.ts';
 import { findNamespaceExemption, unprotectedPorts } from './pod-mesh-status.ts';
 import type { NamespaceFinding } from './finding.ts';
 import { poolingFindings } from './pooling-findings.ts';

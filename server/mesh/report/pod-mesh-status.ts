@@ -10,7 +10,7 @@ import type { ReportObjects } from '../model/mesh-objects.ts';
 import { findMode, isSystemNamespace, meshLabel } from '../../../mesh/webhook/pod-spec.ts';
 import { webhookName } from '../../../mesh/webhook/trust.ts';
 import type { Policy } from '../policy/resolve-policy.ts';
-import { selecting } from '../policy/selecting.ts';
+import { selecting } from '../policy-report/selecting.ts';
 
 export const meshStatusReasons = [
   'WrongLabel',

@@ -2,8 +2,8 @@ import { findEnforcementGap, PodAccess } from '../../../mesh/access/pod-access.t
 import { isOutbound } from '../../../mesh/connections/connection-total.ts';
 import type { Pod } from '../model/facts.ts';
 import { knownConnections } from '../observations/connections.ts';
-import { findOpenStart } from '../policy/policy-status.ts';
-import { selecting } from '../policy/selecting.ts';
+import { findOpenStart } from '../policy-report/policy-status.ts';
+import { selecting } from '../policy-report/selecting.ts';
 import { findMeshStatus, plainAccess, unprotectedPorts, wantedMode } from './pod-mesh-status.ts';
 import { policyVersions } from './policy-versions.ts';
 import type { ReportInput } from './report-input.ts';

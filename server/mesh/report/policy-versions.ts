@@ -1,6 +1,6 @@
 import { digestOfPolicies } from '../../../mesh/policy/digest.ts';
 import type { Pod } from '../model/facts.ts';
-import { selecting } from '../policy/selecting.ts';
+import { selecting } from '../policy-report/selecting.ts';
 import type { ReportInput } from './report-input.ts';
 
 /** Returns the fields of a `MeshPod` that compare the policies in its sidecar with those that it should have. */

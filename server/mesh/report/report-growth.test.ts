@@ -17,8 +17,8 @@ import { answerNamespace } from '../../api/mesh/namespace-answers.ts';
 import { listConnections, listPods } from '../../api/mesh/operator-methods.ts';
 import { check, parseDrafts } from '../../api/mesh/policy-methods.ts';
 import { assessEnforce } from '../../console/survey/enforce.ts';
-import { blockReport } from '../policy/block-report.ts';
-import { enforcementReport } from '../policy/enforcement-report.ts';
+import { blockReport } from '../policy-report/block-report.ts';
+import { enforcementReport } from '../policy-report/enforcement-report.ts';
 import { namespaceFindings } from './namespace-findings.ts';
 import { inTurns } from './steps.ts';
 

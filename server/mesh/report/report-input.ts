@@ -10,7 +10,7 @@ import type { createKernelLosses } from '../nodes/kernel-losses.ts';
 import type { ObservationsView } from '../observations/observation-mirror.ts';
 import type { CallersView } from '../policy/caller-index.ts';
 import type { PolicySet } from '../policy/policy-set.ts';
-import type { SidecarStates } from '../policy/sidecar-states.ts';
+import type { SidecarStates } from '../policy-report/sidecar-states.ts';
 import type { ConnectionLog } from './connection-log.ts';
 
 /**

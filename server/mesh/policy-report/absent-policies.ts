@@ -1,7 +1,7 @@
 import { mapSteps, type Steps } from '../report/steps.ts';
 import { distinctMembers, type ObservedWorkload } from './observed-workloads.ts';
-import { policyName } from './policy-set.ts';
-import type { Policy } from './resolve-policy.ts';
+import { policyName } from '../policy/policy-set.ts';
+import type { Policy } from '../policy/resolve-policy.ts';
 import { accessOf, accessTo, type JudgedMesh } from './verdict.ts';
 
 /**

@@ -9,11 +9,11 @@ import { policyApiVersion } from '../../../mesh/policy/resource.ts';
 import type { Pod } from '../model/facts.ts';
 import { isDoubtful, isNaming, lastingLabels } from '../model/lasting-labels.ts';
 import { stableName } from '../observations/fact.ts';
-import type { CallersView } from './caller-index.ts';
+import type { CallersView } from '../policy/caller-index.ts';
 import { isDefaultDeny, selectsAll } from './policy-mistakes.ts';
-import { policyName } from './policy-set.ts';
+import { policyName } from '../policy/policy-set.ts';
 import { flowText, requestRuleOf } from './policy-text.ts';
-import type { Policy } from './resolve-policy.ts';
+import type { Policy } from '../policy/resolve-policy.ts';
 
 /** A running pod, or what is stored of a workload's last one. */
 type Called = Pick<Pod, 'key' | 'namespace' | 'labels'> & Partial<Pick<Pod, 'workload'>>;

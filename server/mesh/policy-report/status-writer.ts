@@ -5,9 +5,9 @@ import { KubeApiError, type KubeClient } from '../../../common/kube/kube-client.
 import type { KubeObject } from '../../../common/kube/kube-object.ts';
 import { isJsonObject } from '../../../common/text/json-object.ts';
 import { clusterPoliciesPath, meshPoliciesPath } from '../../../mesh/policy/resource.ts';
-import type { PolicySet } from './policy-set.ts';
+import type { PolicySet } from '../policy/policy-set.ts';
 import { clusterTally, statusIn, type StatusMesh, type Tally } from './policy-status.ts';
-import type { Policy } from './resolve-policy.ts';
+import type { Policy } from '../policy/resolve-policy.ts';
 import type { SidecarStates } from './sidecar-states.ts';
 
 type Mesh = StatusMesh & {

@@ -1,8 +1,8 @@
 import type { MeshPolicy } from '../../../mesh/policy/resource.ts';
 import { mapSteps } from '../report/steps.ts';
 import { checkPolicies } from './check-policies.ts';
-import { policyName } from './policy-set.ts';
-import { inNamespace, resolvePolicy } from './resolve-policy.ts';
+import { policyName } from '../policy/policy-set.ts';
+import { inNamespace, resolvePolicy } from '../policy/resolve-policy.ts';
 import type { JudgedMesh } from './verdict.ts';
 
 /**

@@ -8,8 +8,8 @@ import { stableName, namespaceOf } from '../observations/fact.ts';
 import type { Connection } from '../report/connection-log.ts';
 import type { ReportInput } from '../report/report-input.ts';
 import { groupSteps, mapSteps, type Steps } from '../report/steps.ts';
-import { policyName } from './policy-set.ts';
-import type { Policy } from './resolve-policy.ts';
+import { policyName } from '../policy/policy-set.ts';
+import type { Policy } from '../policy/resolve-policy.ts';
 import { selecting } from './selecting.ts';
 import { findStoredPod, type Called } from './verdict.ts';
 

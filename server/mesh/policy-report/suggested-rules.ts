@@ -9,7 +9,7 @@ import type { Connection } from '../report/connection-log.ts';
 import type { ReportInput } from '../report/report-input.ts';
 import { groupSteps, mapSteps, type Steps } from '../report/steps.ts';
 import { distinctMembers, type ObservedWorkload } from './observed-workloads.ts';
-import type { Policy } from './resolve-policy.ts';
+import type { Policy } from '../policy/resolve-policy.ts';
 import { flowText, requestRuleOf, type RuleDraft } from './policy-text.ts';
 import { portsOf, suggestPorts, type SuggestedPorts } from './suggested-ports.ts';
 import { accessOf, callerOf, accessTo } from './verdict.ts';

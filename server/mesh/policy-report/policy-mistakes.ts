@@ -3,8 +3,8 @@ import { meshLabel } from '../../../mesh/webhook/pod-spec.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import { isComputed } from '../model/lasting-labels.ts';
 import type { ReportObjects } from '../model/mesh-objects.ts';
-import { policyName } from './policy-set.ts';
-import type { Policy } from './resolve-policy.ts';
+import { policyName } from '../policy/policy-set.ts';
+import type { Policy } from '../policy/resolve-policy.ts';
 import { selecting } from './selecting.ts';
 
 /** Returns a warning for each part of a valid policy that does not do what it seems to. `pods` are those that it selects. */

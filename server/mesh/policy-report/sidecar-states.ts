@@ -16,8 +16,8 @@ import type { ObjectsView } from '../model/mesh-objects.ts';
 import { hasHeartbeat } from '../observations/coverage.ts';
 import { namespaceOf } from '../observations/fact.ts';
 import type { ObservationMirror } from '../observations/observation-mirror.ts';
-import type { PolicySet } from './policy-set.ts';
-import type { Policy } from './resolve-policy.ts';
+import type { PolicySet } from '../policy/policy-set.ts';
+import type { Policy } from '../policy/resolve-policy.ts';
 import { selecting } from './selecting.ts';
 
 interface Mesh {

@@ -13,7 +13,7 @@ import { omittedCallers } from './blocks.ts';
 import { findClosedPorts, observedWorkloads, type ObservedWorkload } from './observed-workloads.ts';
 import { findOwnAccounts } from './own-accounts.ts';
 import { findReleaseLabels, selectsAll } from './policy-mistakes.ts';
-import { resolvePolicy, type Policy } from './resolve-policy.ts';
+import { resolvePolicy, type Policy } from '../policy/resolve-policy.ts';
 import { commentOf, policyText, type PolicyDraft, type RuleDraft } from './policy-text.ts';
 import { selecting } from './selecting.ts';
 import { suggestRules } from './suggested-rules.ts';

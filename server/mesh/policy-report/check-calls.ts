@@ -8,7 +8,7 @@ import type { Connection } from '../report/connection-log.ts';
 import { mapSteps, type Steps } from '../report/steps.ts';
 import { omittedCallers } from './blocks.ts';
 import { distinctMembers, type ObservedWorkload } from './observed-workloads.ts';
-import type { Policy } from './resolve-policy.ts';
+import type { Policy } from '../policy/resolve-policy.ts';
 import { selecting } from './selecting.ts';
 import { findUnreportedRequests } from './unreported-requests.ts';
 import {

@@ -7,8 +7,8 @@ import type { Connection } from '../report/connection-log.ts';
 import type { ReportInput } from '../report/report-input.ts';
 import { adviceFor, type Scope } from './advice.ts';
 import { blockText } from './blocks.ts';
-import { policyName } from './policy-set.ts';
-import type { Policy } from './resolve-policy.ts';
+import { policyName } from '../policy/policy-set.ts';
+import type { Policy } from '../policy/resolve-policy.ts';
 import { selecting } from './selecting.ts';
 
 /** The parts of a cluster's mesh that verdicts depend on. */

@@ -6,10 +6,10 @@ import { describeAbsent, findAbsentPolicies } from './absent-policies.ts';
 import { checkCalls, type CallCheck } from './check-calls.ts';
 import { findClosedPorts, observedWorkloads } from './observed-workloads.ts';
 import { findMistakes } from './policy-mistakes.ts';
-import { policyName } from './policy-set.ts';
-import type { Policy } from './resolve-policy.ts';
+import { policyName } from '../policy/policy-set.ts';
+import type { Policy } from '../policy/resolve-policy.ts';
 import { selecting } from './selecting.ts';
-import { findAuditGap, withinSizeLimit } from './size-limit.ts';
+import { findAuditGap, withinSizeLimit } from '../policy/size-limit.ts';
 import type { JudgedMesh } from './verdict.ts';
 
 interface PolicyCheck extends CallCheck {

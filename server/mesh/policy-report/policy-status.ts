@@ -7,9 +7,9 @@ import { findDependencyPods, type ServerDependency } from '../model/server-depen
 import type { ReportInput } from '../report/report-input.ts';
 import { describeFindings, findingsOf, type PodFinding } from './pod-findings.ts';
 import { findMistakes } from './policy-mistakes.ts';
-import type { Policy } from './resolve-policy.ts';
+import type { Policy } from '../policy/resolve-policy.ts';
 import { staleTableMessage } from './sidecar-states.ts';
-import { findClusterLimitWarning } from './size-limit.ts';
+import { findClusterLimitWarning } from '../policy/size-limit.ts';
 
 export interface StatusMesh
   extends Federation, Pick<ReportInput, 'sidecars' | 'objects' | 'policies'> {

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { asEnforcing, PodAccess } from '../../../mesh/access/pod-access.ts';
 import { hasRequestRules, type Access } from '../../../mesh/policy/decision.ts';
-import { findAuditGap } from './size-limit.ts';
+import { findAuditGap } from '../policy/size-limit.ts';
 import type { Called, JudgedMesh } from './verdict.ts';
 
 /**
