@@ -131,6 +131,12 @@ module.exports = {
       to: { path: '^server/mesh/cluster-mesh\\.ts$' },
     },
     {
+      name: 'enforcement-imports-no-report',
+      severity: 'error',
+      from: { path: '^server/mesh/(policy/|model/|table-updater\\.ts$)', pathNot: test },
+      to: { path: '^server/mesh/', pathNot: '^server/mesh/(policy|model)/' },
+    },
+    {
       name: 'only-pod-access-matches-rules',
       severity: 'error',
       from: { pathNot: [test, '^mesh/(access/pod-access|policy/grants)\\.ts$'] },

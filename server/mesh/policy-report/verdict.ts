@@ -1,3 +1,5 @@
+// This folder reports on policies: it writes their status, judges observed calls, and suggests and
+// checks policies. Nothing here decides what a sidecar admits; `../policy` does.
 import { agentPrefixOf, PodAccess, type CalledPod } from '../../../mesh/access/pod-access.ts';
 import { plaintextCaller, type Access } from '../../../mesh/policy/decision.ts';
 import { requestOf, cutMark } from '../../../mesh/connections/requests.ts';
