@@ -1,5 +1,6 @@
 /** Finds the observed calls that a change of policies would break, and those of which it cannot tell. */
 import type { PodAccess } from '../../../mesh/access/pod-access.ts';
+import type { Access } from '../../../mesh/policy/decision.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
 import type { Route } from '../model/routes.ts';
 import type { Gap } from '../observations/coverage.ts';
@@ -37,110 +38,172 @@ export interface CallCheck {
   readonly warnings: string[];
 }
 
+/** What a change can mean for a call, the most serious first. */
+const outcomesBySeverity = ['denied', 'unknown', 'before_audit', 'denied_today'] as const;
+
 interface Finding {
-  readonly outcome: 'denied' | 'unknown' | 'before_audit' | 'denied_today';
+  readonly outcome: (typeof outcomesBySeverity)[number];
   readonly message: string;
 }
 
+/** A pod that a changed policy selects, and who may call it after the change. */
+interface Target {
+  readonly pod: Called;
+  readonly access: PodAccess<Policy>;
+}
+
+/**
+ * Judges each call at every affected pod of its workload, and on every route that the change
+ * switches between plaintext and mTLS. Only the most serious finding of a call is reported.
+ */
 export function* checkCalls(
   mesh: JudgedMesh,
   change: Change,
   workloads: readonly ObservedWorkload[],
 ): Steps<CallCheck> {
-  const { namespace, after, changed, sinceMs } = change;
-  const switched = (yield* mapSteps(mesh.objects.servicesByNamespace.of(namespace), (service) =>
-    mesh.builder.switchedRoutes(service, after),
-  )).flat();
-  const before = mesh.policies.of(namespace);
-  const cutOff: CallCheck['cutOff'] = [];
-  const gaps: CallCheck['gaps'] = [...new Set(switched.map(switchText))].map((message) => ({
-    message,
-    until_ms: mesh.clock.now(),
-  }));
-  const warnings = omittedCallers(
-    mesh,
-    workloads.flatMap(({ calls }) => calls),
-  );
-  for (const { name, members, calls } of workloads) {
-    const concerned = (yield* distinctMembers(members, changed, before, after))
-      .filter(({ labels }) => selecting(changed, labels).length > 0)
-      .map((pod) => [pod, accessTo(mesh, pod, after)] as const);
-    for (const call of calls) {
+  const switched = yield* switchedRoutesOf(mesh, change);
+  const before = mesh.policies.of(change.namespace);
+  const allCalls = workloads.flatMap(({ calls }) => calls);
+  const result: CallCheck = {
+    cutOff: [],
+    gaps: switched.map((route) => ({ message: switchText(route), until_ms: mesh.clock.now() })),
+    warnings: omittedCallers(mesh, allCalls),
+  };
+  for (const workload of workloads) {
+    const targets = yield* targetsOf(mesh, workload, before, change);
+    for (const call of workload.calls) {
       yield;
-      const findings = [
-        ...concerned.flatMap(([pod, access]) => checkCall(mesh, pod, access, call, sinceMs) ?? []),
-        ...switched.flatMap((route) => checkSwitch(mesh, route, call) ?? []),
-      ];
-      const [denied, unknown, past, known] = [
-        'denied',
-        'unknown',
-        'before_audit',
-        'denied_today',
-      ].map((outcome) => findings.find((one) => one.outcome === outcome)?.message);
-      const subject = `calls from ${callerName(call)} to ${name}:${call.port}`;
-      if (denied) cutOff.push({ ...call, policy: { outcome: 'denied', message: denied } });
-      else if (unknown)
-        gaps.push({
-          message: `cannot tell for ${subject}: ${unknown}`,
-          until_ms: call.last_seen_ms,
-        });
-      else if (past)
-        gaps.push({
-          message: `cannot tell for ${subject}: ${past}`,
-          until_ms: call.otherRulesUntilMs ?? 0,
-          isPast: true,
-        });
-      else if (known) warnings.push(`earlier ${subject} are denied already: ${known}`);
+      const atPods = targets.flatMap((target) => checkCall(mesh, target, call, change.sinceMs) ?? []);
+      const onRoutes = switched.flatMap((route) => checkSwitch(mesh, route, call) ?? []);
+      const finding = findMostSerious([...atPods, ...onRoutes]);
+      if (finding !== undefined) addFinding(result, workload, call, finding);
     }
   }
-  return { cutOff, gaps: [...new Map(gaps.map((gap) => [gap.message, gap])).values()], warnings };
+  const gapsByMessage = new Map(result.gaps.map((gap) => [gap.message, gap]));
+  return { ...result, gaps: [...gapsByMessage.values()] };
 }
 
 export function callerName({ from }: Connection): string {
   return from.workload || from.spiffe_id || 'an unknown client';
 }
 
+function* switchedRoutesOf(mesh: JudgedMesh, { namespace, after }: Change): Steps<Route[]> {
+  const services = mesh.objects.servicesByNamespace.of(namespace);
+  const routes = yield* mapSteps(services, (service) => mesh.builder.switchedRoutes(service, after));
+  return routes.flat();
+}
+
+function* targetsOf(
+  mesh: JudgedMesh,
+  workload: ObservedWorkload,
+  before: readonly Policy[],
+  { changed, after }: Change,
+): Steps<Target[]> {
+  const pods = yield* distinctMembers(workload.members, changed, before, after);
+  return pods
+    .filter(({ labels }) => selecting(changed, labels).length > 0)
+    .map((pod) => ({ pod, access: accessTo(mesh, pod, after) }));
+}
+
+function findMostSerious(findings: readonly Finding[]): Finding | undefined {
+  const rankOf = ({ outcome }: Finding) => outcomesBySeverity.indexOf(outcome);
+  return findings.toSorted((a, b) => rankOf(a) - rankOf(b))[0];
+}
+
+function addFinding(
+  { cutOff, gaps, warnings }: CallCheck,
+  workload: ObservedWorkload,
+  call: Connection,
+  { outcome, message }: Finding,
+): void {
+  const subject = `calls from ${callerName(call)} to ${workload.name}:${call.port}`;
+  const cannotTell = `cannot tell for ${subject}: ${message}`;
+  switch (outcome) {
+    case 'denied':
+      cutOff.push({ ...call, policy: { outcome, message } });
+      break;
+    case 'unknown':
+      gaps.push({ message: cannotTell, until_ms: call.last_seen_ms });
+      break;
+    case 'before_audit':
+      gaps.push({ message: cannotTell, until_ms: call.otherRulesUntilMs ?? 0, isPast: true });
+      break;
+    case 'denied_today':
+      warnings.push(`earlier ${subject} are denied already: ${message}`);
+      break;
+  }
+}
+
+/** Returns undefined if the change does not break the connection at this pod. */
 function checkCall(
   mesh: JudgedMesh,
-  pod: Called,
-  access: PodAccess<Policy>,
+  target: Target,
   connection: Connection,
   sinceMs: number,
 ): Finding | undefined {
+  const { pod, access } = target;
   const call = accessOf(connection);
+  const bypassesSidecar = hasPort(pod.sidecar?.excludedPorts ?? [], call.port);
+  if (bypassesSidecar) return undefined;
+
   const { outcome } = access.decide(call);
-  if (
-    ['open', 'refused', 'blocked'].includes(outcome) ||
-    hasPort(pod.sidecar?.excludedPorts ?? [], call.port)
-  )
-    return undefined;
+  const isDecidedWithoutPolicies = ['open', 'refused', 'blocked'].includes(outcome);
+  if (isDecidedWithoutPolicies) return undefined;
   if (outcome !== 'allowed') {
     const { message = '' } = judgeCall(mesh, pod, call, access) ?? {};
     if (outcome === 'unknown') return { outcome, message };
-    // A file in a folder of policies holds once it is saved, so there today's denial may be the file's own.
-    const isOld = mesh.manifests === undefined && judgeCall(mesh, pod, call)?.outcome === 'denied';
-    return { outcome: isOld ? 'denied_today' : 'denied', message };
+    return { outcome: isDeniedAlready(mesh, pod, call) ? 'denied_today' : 'denied', message };
   }
-  const earlier = Object.entries(connection.earlierNetworks ?? {})
-    .filter(([, lastMs]) => lastMs >= sinceMs)
-    .map(([network]) => ({ ...call, address: network || undefined }));
-  if (earlier.some((one) => access.decide(one).outcome !== 'allowed'))
+
+  // The newest call is allowed. The connection also stands for earlier ones, and their requests.
+  const earlierCalls = callsFromEarlierNetworks(connection, sinceMs);
+  if (earlierCalls.some((earlier) => access.decide(earlier).outcome !== 'allowed'))
     return {
       outcome: 'unknown',
       message: 'some came from other addresses, which may be outside the cidrs',
     };
-  const limited = [call, ...earlier].filter((one) => !one.request && !access.allowsRequests(one));
-  if (limited.length === 0) return undefined;
-  const unreported = findUnreportedRequests(mesh, pod, call);
-  const isCovered =
-    unreported !== undefined &&
-    unreported.digest === connection.requestRules &&
-    limited.every((one) => access.allowsRequests(one, unreported.on(one)));
-  if (!isCovered)
-    return {
-      outcome: 'unknown',
-      message: 'their requests were not audited against these http rules',
-    };
+  return checkRequests(mesh, target, connection, [call, ...earlierCalls], sinceMs);
+}
+
+function isDeniedAlready(mesh: JudgedMesh, pod: Called, call: Access): boolean {
+  // A file in a folder of policies holds once it is saved, so today's denial may be the file's own.
+  if (mesh.manifests !== undefined) return false;
+  return judgeCall(mesh, pod, call)?.outcome === 'denied';
+}
+
+function callsFromEarlierNetworks(connection: Connection, sinceMs: number): Access[] {
+  return Object.entries(connection.earlierNetworks ?? {})
+    .filter(([, lastMs]) => lastMs >= sinceMs)
+    .map(([network]) => ({ ...accessOf(connection), address: network || undefined }));
+}
+
+/**
+ * Checks allowed calls whose requests are not known. A sidecar does not report the requests that
+ * its present rules allow, so the new rules must allow all of those.
+ */
+function checkRequests(
+  mesh: JudgedMesh,
+  { pod, access }: Target,
+  connection: Connection,
+  calls: readonly Access[],
+  sinceMs: number,
+): Finding | undefined {
+  const limitedByHttpRules = calls.filter((call) => !call.request && !access.allowsRequests(call));
+  if (limitedByHttpRules.length === 0) return undefined;
+
+  const notAudited: Finding = {
+    outcome: 'unknown',
+    message: 'their requests were not audited against these http rules',
+  };
+  const unreported = findUnreportedRequests(mesh, pod, accessOf(connection));
+  if (unreported === undefined) return notAudited;
+  const wasSeenUnderPresentRules = unreported.digest === connection.requestRules;
+  if (!wasSeenUnderPresentRules) return notAudited;
+  const allowsAllUnreported = limitedByHttpRules.every((call) =>
+    access.allowsRequests(call, unreported.on(call)),
+  );
+  if (!allowsAllUnreported) return notAudited;
+
   const { otherRulesUntilMs: untilMs = -Infinity } = connection;
   if (untilMs < sinceMs) return undefined;
   return {
@@ -155,13 +218,14 @@ function checkSwitch(
   route: Route,
   { from, to, port, outcome }: Connection,
 ): Finding | undefined {
+  const becomesMtls = outcome === 'plain' && route.decision.kind === 'mtls';
+  if (!becomesMtls) return undefined;
   const caller = mesh.objects.pods.get(from.name) ?? findStoredPod(mesh, stableName(from.workload));
-  const isRouted =
-    caller?.sidecar !== undefined &&
-    route.backends.some((one) => one.port === port && one.pod.workload === to.workload);
-  return isRouted && outcome === 'plain' && route.decision.kind === 'mtls'
-    ? { outcome: 'denied', message: switchText(route) }
-    : undefined;
+  if (caller?.sidecar === undefined) return undefined;
+  const usesRoute = route.backends.some(
+    (backend) => backend.port === port && backend.pod.workload === to.workload,
+  );
+  return usesRoute ? { outcome: 'denied', message: switchText(route) } : undefined;
 }
 
 function switchText({ service, port, decision }: Route): string {

@@ -42,7 +42,9 @@ export interface Tally {
   readonly workloads: readonly string[];
   readonly mistakes: readonly string[];
   readonly dependencies: readonly PodFinding[];
+  /** The pods that cannot enforce any policy. */
   readonly gaps: readonly PodFinding[];
+  /** The pods whose sidecars are not known to have accepted their present policies. */
   readonly unproved: readonly PodFinding[];
   readonly stale: readonly PodFinding[];
   /** One list for each kind of warning. */
@@ -135,44 +137,55 @@ function tallyOf(mesh: StatusMesh, policy: Policy, pods: readonly Pod[]): Tally 
 
 /** Adds up a policy's status: the pods that it selects, those whose sidecars have accepted it, and warnings where it is not fully effective. */
 function statusOf(policy: Policy, tallies: readonly [Tally, ...Tally[]]): PolicyStatus {
-  const sum = (field: 'selected' | 'running' | 'enforced') =>
-    tallies.reduce((all, one) => all + one[field], 0);
-  const lines = (pick: (tally: Tally) => readonly PodFinding[]) =>
-    describeFindings(tallies.flatMap(pick));
-  const gaps = lines((one) => one.gaps);
-  const reasons = new Set(tallies.flatMap((one) => one.reasons));
-  if (gaps.length > 0) reasons.add('NotEnforced');
-  const workloads = tallies
-    .flatMap((one) => one.workloads)
-    .sort()
-    .slice(0, maxListed);
-  const warnings = [
-    findClusterLimitWarning(policy) ?? [],
-    lines((one) => one.dependencies),
-    policy.unresolved.map((caller) => `${caller} has no registered identity and allows nobody`),
-    gaps,
-    lines((one) => one.stale),
-    findTooManyGrants(policy),
-    // Each namespace may add a mistake, and these must not displace the warnings about pods.
-    [...new Set(tallies.flatMap((one) => one.mistakes))].slice(0, maxListed / 2),
-    ...tallies[0].warnings.map((_, kind) => lines((one) => one.warnings[kind] ?? [])),
-  ];
   return {
-    selectedPods: sum('selected'),
-    enforcedPods: sum('enforced'),
-    workloads: policy.isClusterWide ? workloads : workloads.map((one) => one.replace(/.*?\//, '')),
-    warnings: warnings.flat().slice(0, maxListed),
+    selectedPods: countPods(tallies, 'selected'),
+    enforcedPods: countPods(tallies, 'enforced'),
+    workloads: listWorkloads(policy, tallies),
+    warnings: listWarnings(policy, tallies),
     conditions: [
-      {
-        type: 'Enforced',
-        ...enforcedCondition(policy, sum('running'), reasons, [
-          ...gaps,
-          ...lines((one) => one.unproved),
-        ]),
-      },
+      { type: 'Enforced', ...enforcedCondition(policy, tallies) },
       { type: 'Valid', ...validCondition(policy) },
     ],
   };
+}
+
+function countPods(tallies: readonly Tally[], field: 'selected' | 'running' | 'enforced'): number {
+  return tallies.reduce((sum, tally) => sum + tally[field], 0);
+}
+
+function describePods(
+  tallies: readonly Tally[],
+  field: 'dependencies' | 'gaps' | 'unproved' | 'stale',
+): string[] {
+  return describeFindings(tallies.flatMap((tally) => tally[field]));
+}
+
+function listWorkloads(policy: Policy, tallies: readonly Tally[]): string[] {
+  const workloads = tallies
+    .flatMap((tally) => tally.workloads)
+    .sort()
+    .slice(0, maxListed);
+  const withoutNamespace = (workload: string) => workload.slice(workload.indexOf('/') + 1);
+  return policy.isClusterWide ? workloads : workloads.map(withoutNamespace);
+}
+
+/** Returns the most important warnings first, because the list is cut. */
+function listWarnings(policy: Policy, tallies: readonly [Tally, ...Tally[]]): string[] {
+  const mistakes = [...new Set(tallies.flatMap((tally) => tally.mistakes))];
+  const podWarnings = tallies[0].warnings.flatMap((_, kind) =>
+    describeFindings(tallies.flatMap((tally) => tally.warnings[kind] ?? [])),
+  );
+  const warnings = [
+    findClusterLimitWarning(policy) ?? [],
+    describePods(tallies, 'dependencies'),
+    policy.unresolved.map((caller) => `${caller} has no registered identity and allows nobody`),
+    describePods(tallies, 'gaps'),
+    describePods(tallies, 'stale'),
+    findTooManyGrants(policy),
+    mistakes.slice(0, maxListedMistakes),
+    podWarnings,
+  ];
+  return warnings.flat().slice(0, maxListed);
 }
 
 type State = Omit<Condition, 'type'>;
@@ -187,18 +200,21 @@ const reasonsByWeight = [
   'Pending',
 ];
 
-function enforcedCondition(
-  { isEnforcing }: Policy,
-  runningPods: number,
-  reasons: ReadonlySet<string | undefined>,
-  lines: readonly string[],
-): State {
+function enforcedCondition({ isEnforcing }: Policy, tallies: readonly Tally[]): State {
   if (!isEnforcing)
     return { status: 'False', reason: 'Audit', message: 'the policy denies nothing in mode Audit' };
-  const reason = reasonsByWeight.find((one) => reasons.has(one));
-  if (reason !== undefined)
+
+  // A single pod that cannot enforce, or has not accepted the policy, makes the condition false.
+  const gaps = describePods(tallies, 'gaps');
+  const reasons = new Set(tallies.flatMap((tally) => tally.reasons));
+  if (gaps.length > 0) reasons.add('NotEnforced');
+  const reason = reasonsByWeight.find((candidate) => reasons.has(candidate));
+  if (reason !== undefined) {
+    const lines = [...gaps, ...describePods(tallies, 'unproved')];
     return { status: 'False', reason, message: lines.slice(0, maxListed).join('. ') };
-  if (runningPods === 0)
+  }
+
+  if (countPods(tallies, 'running') === 0)
     return { status: 'False', reason: 'NoPods', message: 'podSelector matches no running pod' };
   return {
     status: 'True',
@@ -267,5 +283,7 @@ function findPlaintextRefusal({ sidecar }: Pod): string | undefined {
 }
 
 const maxListed = 32;
+/** Each namespace may add a mistake, and these must not displace the warnings about pods. */
+const maxListedMistakes = maxListed / 2;
 /** Up to here, a change costs a sidecar under half a second of CPU; see docs/performance.md. */
 const maxCheapGrants = 2_000;
