@@ -96,6 +96,34 @@ for (const size of [3, 30]) {
   });
 }
 
+for (const size of [3, 30]) {
+  test(`a change among ${size} workloads computes only the statuses that it affects`, async (t) => {
+    const { allow, after, apply, remove, mesh, clock } = await clusterOf(t, 1, 0);
+    await after(...range(size).map((at) => meshPod(`n0/app${at}-1`)));
+    await apply(...range(size).map((at) => meshPolicy(`n0/app${at}`, [])));
+    await allow([{ plaintext: true }]);
+    await clock.advance(12_000);
+    const { mock } = t.mock.method(mesh.policies, 'findDefined');
+    const computedAfter = async (change: () => unknown) => {
+      mock.resetCalls();
+      await change();
+      await clock.advance(10_000);
+      const inNamespace = mock.calls.filter((call) => call.arguments[0] === 'n0');
+      return [...new Set(inNamespace.map((call) => call.arguments[1]))].sort();
+    };
+    const edited = meshPolicy('n0/app0', [{ from: [{ plaintext: true }] }]);
+    assert.deepEqual(await computedAfter(() => apply(edited)), ['app0']);
+    assert.deepEqual(await computedAfter(() => after(meshPod('n0/app1-2'))), ['app1']);
+    const relabelled = meshPod('n0/app1-2', { metadata: { labels: { app: 'app2' } } });
+    assert.deepEqual(await computedAfter(() => after(relabelled)), ['app1', 'app2']);
+    assert.deepEqual(await computedAfter(() => remove('Pod', 'n0/app1-2')), ['app2']);
+    const select = (app: string) =>
+      apply(meshPolicy('n0/extra', [], { podSelector: { matchLabels: { app } } }));
+    assert.deepEqual(await computedAfter(() => select('app0')), ['app0', 'extra']);
+    assert.deepEqual(await computedAfter(() => select('app1')), ['app0', 'app1', 'extra']);
+  });
+}
+
 test('new and old agents have the policies that the server resolved, and no shared row outlives its use, through random changes', async (t) => {
   const world = await clusterOf(t, 3, 2);
   const { allow, after, apply, remove, mesh, table, agent, cluster } = world;

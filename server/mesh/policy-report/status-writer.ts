@@ -5,7 +5,9 @@ import { KubeApiError, type KubeClient } from '../../../common/kube/kube-client.
 import type { KubeObject } from '../../../common/kube/kube-object.ts';
 import { isJsonObject } from '../../../common/text/json-object.ts';
 import { clusterPoliciesPath, meshPoliciesPath } from '../../../mesh/policy/resource.ts';
+import type { Pod } from '../model/facts.ts';
 import type { PolicySet } from '../policy/policy-set.ts';
+import { CurrentStatuses } from './current-statuses.ts';
 import { clusterTally, statusIn, type StatusMesh, type Tally } from './policy-status.ts';
 import type { Policy } from '../policy/resolve-policy.ts';
 import type { SidecarStates } from './sidecar-states.ts';
@@ -21,8 +23,10 @@ export class StatusWriter {
   readonly #mesh: Mesh;
   readonly #client: Pick<KubeClient, 'mergePatch'>;
   readonly #clock: Clock;
-  /** The namespaces whose statuses must be computed again. */
+  /** The namespaces in which a status may be out of date. */
   readonly #queue = new Set<string>();
+  /** By namespace. */
+  readonly #current = new Map<string, CurrentStatuses>();
   /** By namespace: the tallies of its ClusterMeshPolicies. */
   readonly #tallies = new Map<string, WeakMap<Policy, Tally>>();
   readonly #pendingSinceMs = new WeakMap<KubeObject, number>();
@@ -34,10 +38,23 @@ export class StatusWriter {
     this.#clock = clock;
   }
 
+  /** Call it for both the old and the new version of a pod, whose labels may differ. */
+  podChanged(pod: Pod | undefined): void {
+    if (pod === undefined) return;
+    this.#current.get(pod.namespace)?.forgetPoliciesOf(pod);
+    this.#mesh.policies.markStatusesStale(pod.namespace);
+  }
+
+  /** Call it after a change that may affect any status in the namespace. */
+  namespaceChanged(namespace: string): void {
+    this.#current.delete(namespace);
+    this.#mesh.policies.markStatusesStale(namespace);
+  }
+
   /** Rejects with the first failure. A namespace that fails, or has too many writes, continues in the next call, after all others. */
   async write(signal: AbortSignal): Promise<void> {
     for (const namespace of this.#mesh.sidecars.changedNamespaces())
-      this.#mesh.policies.staleStatuses.add(namespace);
+      this.namespaceChanged(namespace);
     this.#queueChanges();
     this.#podsInTurn = 0;
     for (const namespace of [...this.#queue]) {
@@ -62,9 +79,11 @@ export class StatusWriter {
   }
 
   async #writeSome(namespace: string, signal: AbortSignal): Promise<void> {
-    const { policies } = this.#mesh;
+    const defined = this.#mesh.policies.definedIn(namespace);
+    if (defined.length === 0) this.#current.delete(namespace);
     let writes = 0;
-    for (const { name } of policies.definedIn(namespace)) {
+    for (const { name } of defined) {
+      if (this.#current.get(namespace)?.has(name)) continue;
       if (await this.#writeOne(namespace, name, signal)) writes++;
       if (writes < maxWritesPerTurn) continue;
       this.#queue.add(namespace);
@@ -103,10 +122,21 @@ export class StatusWriter {
         ] ?? now,
     }));
     const status = { ...found, conditions };
-    if (isDeepStrictEqual(status, object.status)) return false;
+    if (isDeepStrictEqual(status, object.status)) {
+      this.#markCurrent(namespace, name);
+      return false;
+    }
     const path = `${namespace === '' ? clusterPoliciesPath : meshPoliciesPath(namespace)}/${name}/status`;
     await this.#client.mergePatch(path, { status }, signal);
     return true;
+  }
+
+  #markCurrent(namespace: string, name: string): void {
+    // A ClusterMeshPolicy depends on many namespaces, so its tallies are kept instead.
+    if (namespace === '') return;
+    const current = this.#current.get(namespace) ?? new CurrentStatuses(this.#mesh, namespace);
+    this.#current.set(namespace, current);
+    current.add(name);
   }
 
   #postpone(namespace: string): false {
