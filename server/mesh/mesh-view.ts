@@ -1,6 +1,6 @@
 import type { Logger } from '../../common/log/logger.ts';
 import type { ObjectsView } from './model/mesh-objects.ts';
-import type { ObservationsView } from './observations/observation-mirror.ts';
+import type { ObservationMirror, ObservationsView } from './observations/observation-mirror.ts';
 import type { SidecarStates } from './policy-report/sidecar-states.ts';
 import type { ReportInput } from './report/report-input.ts';
 import type { TableUpdater } from './table-updater.ts';
@@ -14,7 +14,8 @@ export interface MeshView extends ReportInput {
   readonly name: string;
   readonly log: Logger;
   readonly objects: ObjectsView;
-  readonly observations: ObservationsView & { readonly size: number; readonly isLoaded: boolean };
+  readonly observations: ObservationsView &
+    Readonly<Pick<ObservationMirror, 'size' | 'isLoaded' | 'quotaWarnings'>>;
   readonly sidecars: Omit<SidecarStates, 'record' | 'changedNamespaces'>;
   readonly updater: Pick<TableUpdater, 'update' | 'isRelisting'>;
 }

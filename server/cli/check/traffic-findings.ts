@@ -55,10 +55,23 @@ export async function trafficFindings(
   }
 }
 
-/** Returns the number of observations that the server in this pod holds; 0 if it does not answer. */
-export function countObservedRows({ socketPath }: ServerConfig, cluster: string): Promise<number> {
-  return withRpcClient({ socketPath, peer: 'server' }, async (client) => {
-    const { observed_rows: rows } = await client.call(meshService.CheckCluster, { cluster });
-    return rows;
-  }).catch(() => 0);
+/**
+ * Returns the number of observations that the server in this pod holds, and a warning for each
+ * quota that they nearly fill. `checkRunningServer` reports a server that does not answer.
+ */
+export async function checkObservedRows(
+  { socketPath }: ServerConfig,
+  cluster: string,
+): Promise<{ rows: number; findings: Finding[] }> {
+  const answer = await withRpcClient({ socketPath, peer: 'server' }, (client) =>
+    client.call(meshService.CheckCluster, { cluster }),
+  ).catch(() => undefined);
+  if (answer === undefined) return { rows: 0, findings: [] };
+  const { warning } = findingsAbout(`The mesh of cluster ${JSON.stringify(cluster)}`);
+  const what = 'observed calls within their quota';
+  const fix = 'shorten mesh_observation_retention; see docs/mesh-tenants.md';
+  return {
+    rows: answer.observed_rows,
+    findings: answer.quota_warnings.map((detail) => warning(what, detail, fix)),
+  };
 }

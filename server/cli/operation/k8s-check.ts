@@ -6,7 +6,7 @@ import { checkNodes } from '../../mesh/nodes/node-check.ts';
 import { checkPolicyCrd, policyRights } from '../../mesh/policy-report/install-check.ts';
 import { registrarRights } from '../../registrar/needed-rights.ts';
 import { checkRunningServer } from '../check/running-server.ts';
-import { checkStoredTraffic, countObservedRows } from '../check/traffic-findings.ts';
+import { checkObservedRows, checkStoredTraffic } from '../check/traffic-findings.ts';
 import { configFlags, loadConfig } from './config-flags.ts';
 
 /**
@@ -32,23 +32,18 @@ export const k8sCheck = createK8sCheck(configFlags, async (flags, io) => {
       plugins.check({
         ...host,
         otherRights,
-        otherChecks: async (cluster, api) =>
-          hasMesh(cluster)
-            ? [
-                ...(await checkMesh(cluster, api, host.clock.now(), host.signal)),
-                ...(await checkNodes(cluster, api, host.signal)),
-                await checkPolicyCrd(cluster, api, host.signal),
-                ...(await checkMemory(
-                  cluster,
-                  api,
-                  {
-                    limitBytes: memoryLimitBytes(),
-                    rows: await countObservedRows(config, cluster),
-                  },
-                  host.signal,
-                )),
-              ]
-            : [],
+        otherChecks: async (cluster, api) => {
+          if (!hasMesh(cluster)) return [];
+          const observed = await checkObservedRows(config, cluster);
+          const memory = { limitBytes: memoryLimitBytes(), rows: observed.rows };
+          return [
+            ...(await checkMesh(cluster, api, host.clock.now(), host.signal)),
+            ...(await checkNodes(cluster, api, host.signal)),
+            await checkPolicyCrd(cluster, api, host.signal),
+            ...(await checkMemory(cluster, api, memory, host.signal)),
+            ...observed.findings,
+          ];
+        },
       }),
   };
 });
