@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ReportQueue } from './report-queue.ts';
 
 test('ReportQueue refuses reports while 20,000 totals wait, and takes them again after failures', async () => {
@@ -12,4 +13,18 @@ test('ReportQueue refuses reports while 20,000 totals wait, and takes them again
   outage.reject(new Error('down'));
   await failures;
   assert.equal(await queue.run(500, record), 'recorded');
+});
+
+test('ReportQueue records one report in each turn after all have waited for the same thing', async () => {
+  const queue = new ReportQueue();
+  const loading = Promise.withResolvers<undefined>();
+  let recorded = 0;
+  const reports = Array.from({ length: 3 }, () =>
+    queue.run(500, () => loading.promise.then(() => recorded++)),
+  );
+  for (let turn = 0; turn < 5; turn++) await nextTurn();
+  loading.resolve(undefined);
+  await reports[0];
+  assert.equal(recorded, 1);
+  await Promise.all(reports);
 });

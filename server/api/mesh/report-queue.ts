@@ -7,7 +7,7 @@ import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
  * totals are limited.
  */
 export class ReportQueue {
-  #last: Promise<void> = Promise.resolve();
+  #last: Promise<unknown> = Promise.resolve();
   #waitingTotals = 0;
 
   /** Runs `record` in its turn. Throws RESOURCE_EXHAUSTED if the queue is full; agents then try again. */
@@ -15,9 +15,12 @@ export class ReportQueue {
     if (this.#waitingTotals >= maxWaitingTotals)
       throw new SpiffeError('RESOURCE_EXHAUSTED', 'too many connection reports are waiting');
     this.#waitingTotals += totals;
+    // Waiting for the end of the previous report keeps those that wait for the same thing, such as
+    // the database, from all continuing in one turn.
+    const recorded = this.#last.then(() => nextTurn()).then(record);
+    this.#last = recorded.catch(() => undefined);
     try {
-      await (this.#last = this.#last.then(() => nextTurn()));
-      return await record();
+      return await recorded;
     } finally {
       this.#waitingTotals -= totals;
     }
