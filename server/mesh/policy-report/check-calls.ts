@@ -5,6 +5,7 @@ import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
 import type { Route } from '../model/routes.ts';
 import type { Gap } from '../observations/coverage.ts';
 import { stableName } from '../observations/fact.ts';
+import { presentName } from '../observations/present-name.ts';
 import type { Connection } from '../report/connection-log.ts';
 import { mapSteps, type Steps } from '../report/steps.ts';
 import { omittedCallers } from './blocks.ts';
@@ -15,7 +16,7 @@ import { findUnreportedRequests } from './unreported-requests.ts';
 import {
   accessOf,
   accessTo,
-  findStoredPod,
+  findPodAt,
   judgeCall,
   type Called,
   type JudgedMesh,
@@ -220,10 +221,10 @@ function checkSwitch(
 ): Finding | undefined {
   const becomesMtls = outcome === 'plain' && route.decision.kind === 'mtls';
   if (!becomesMtls) return undefined;
-  const caller = mesh.objects.pods.get(from.name) ?? findStoredPod(mesh, stableName(from.workload));
-  if (caller?.sidecar === undefined) return undefined;
+  if (findPodAt(mesh, from)?.sidecar === undefined) return undefined;
+  const called = presentName(mesh.observations, to.workload);
   const usesRoute = route.backends.some(
-    (backend) => backend.port === port && backend.pod.workload === to.workload,
+    (backend) => backend.port === port && stableName(backend.pod.workload) === called,
   );
   return usesRoute ? { outcome: 'denied', message: switchText(route) } : undefined;
 }

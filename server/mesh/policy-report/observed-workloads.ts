@@ -2,9 +2,9 @@ import { PodAccess } from '../../../mesh/access/pod-access.ts';
 import type { ResolvedPolicy } from '../../../mesh/policy/decision.ts';
 import { hasPort } from '../../../mesh/sidecar/sidecar.ts';
 import type { Pod } from '../model/facts.ts';
-import { withoutRelease } from '../model/lasting-labels.ts';
 import { workloadConnections } from '../observations/connections.ts';
 import { stableName, namespaceOf } from '../observations/fact.ts';
+import { presentName } from '../observations/present-name.ts';
 import type { Connection } from '../report/connection-log.ts';
 import type { ReportInput } from '../report/report-input.ts';
 import { groupSteps, mapSteps, type Steps } from '../report/steps.ts';
@@ -41,10 +41,7 @@ export function* observedWorkloads(
       lastMs >= sinceMs,
   );
   const storedPodOf = ({ to }: Connection) => findStoredPod(mesh, stableName(to.workload));
-  // Servers before 0.6 stored each release of a ReplicaSet's owner as a workload.
-  const calls = yield* groupSteps(accepted, (call) =>
-    withoutRelease(stableName(call.to.workload), storedPodOf(call)?.labels ?? {}),
-  );
+  const calls = yield* groupSteps(accepted, ({ to }) => presentName(mesh.observations, to.workload));
   const meshed = [...mesh.objects.podsByNamespace.of(namespace)].filter(
     ({ sidecar }) => sidecar !== undefined,
   );

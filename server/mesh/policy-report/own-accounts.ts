@@ -1,6 +1,7 @@
 import { Groups } from '../../cluster/groups.ts';
-import type { ReportObjects } from '../model/mesh-objects.ts';
 import { stableName } from '../observations/fact.ts';
+import { presentName } from '../observations/present-name.ts';
+import type { ReportInput } from '../report/report-input.ts';
 import { mapSteps, type Steps } from '../report/steps.ts';
 import { kindOf, type JoinedWorkload } from './workload-selector.ts';
 
@@ -9,7 +10,7 @@ import { kindOf, type JoinedWorkload } from './workload-selector.ts';
  * pod may get `default`, and a bare pod has no members.
  */
 export function* findOwnAccounts(
-  objects: ReportObjects,
+  { objects, observations }: Pick<ReportInput, 'objects' | 'observations'>,
   namespace: string,
   workloads: readonly JoinedWorkload[],
 ): Steps<Map<JoinedWorkload, string>> {
@@ -26,7 +27,8 @@ export function* findOwnAccounts(
   yield* mapSteps(
     workloads.flatMap(({ calls }) => calls),
     ({ from }) => {
-      if (from.workload !== '') users.add(from.spiffe_id, nameOf(from.workload));
+      if (from.workload !== '')
+        users.add(from.spiffe_id, nameOf(presentName(observations, from.workload)));
     },
   );
   const own = new Map<JoinedWorkload, string>();

@@ -42,7 +42,7 @@ export function* suggestPolicies(mesh: ReportInput, options: SuggestOptions): St
     readOwnerSelectors(mesh.client, namespace, workloads, signal),
   );
   const index = new WorkloadIndex(workloads);
-  const ownAccounts = yield* findOwnAccounts(mesh.objects, namespace, workloads);
+  const ownAccounts = yield* findOwnAccounts(mesh, namespace, workloads);
   const namesakes = Map.groupBy(workloads, ({ name }) => name.slice(name.lastIndexOf('/') + 1));
   // A ClusterMeshPolicy in mode Audit may never be enforced, so the file must not depend on it.
   const policies = mesh.policies

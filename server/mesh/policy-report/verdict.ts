@@ -5,6 +5,7 @@ import { plaintextCaller, type Access } from '../../../mesh/policy/decision.ts';
 import { requestOf, cutMark } from '../../../mesh/connections/requests.ts';
 import type { Pod } from '../model/facts.ts';
 import { stableName, namespaceOf } from '../observations/fact.ts';
+import { presentName } from '../observations/present-name.ts';
 import type { Connection } from '../report/connection-log.ts';
 import type { ReportInput } from '../report/report-input.ts';
 import { adviceFor, type Scope } from './advice.ts';
@@ -63,6 +64,15 @@ export function findStoredPod(
       labels: row.labels,
       sidecar: { httpPorts: row.httpPorts },
     }
+  );
+}
+
+/** Returns the pod at one end of a connection, or else what is stored of its workload. */
+export function findPodAt(mesh: JudgedMesh, end: Connection['to']): Called | undefined {
+  return (
+    mesh.objects.pods.get(end.name) ??
+    findStoredPod(mesh, presentName(mesh.observations, end.workload)) ??
+    findStoredPod(mesh, end.workload)
   );
 }
 
@@ -129,7 +139,7 @@ export function judgeConnection(
   if (!['mtls', 'plain', 'denied', 'would_deny'].includes(outcome)) return undefined;
   if (mesh.callers.blocked.has(to.spiffe_id))
     return { outcome: 'denied', message: blockText(to.spiffe_id) };
-  const pod = mesh.objects.pods.get(to.name) ?? findStoredPod(mesh, stableName(to.workload));
+  const pod = findPodAt(mesh, to);
   return pod && judgeCall(mesh, pod, accessOf(connection), undefined, scopes);
 }
 

@@ -1,5 +1,6 @@
 import { workloadConnections } from '../observations/connections.ts';
 import { namespaceOf, stableName } from '../observations/fact.ts';
+import { presentName } from '../observations/present-name.ts';
 import { judgeConnection } from '../policy-report/verdict.ts';
 import type { Connection } from './connection-log.ts';
 import type { ReportInput } from './report-input.ts';
@@ -16,10 +17,10 @@ export function* describeEnded(
   other: string,
 ): Steps<string | undefined> {
   const calls = yield* workloadConnections(mesh, namespaceOf(key), (call) =>
-    isNamed(call[end], key),
+    isNamed(mesh, call[end], key),
   );
   const last =
-    calls.find((call) => isNamed(call[end === 'from' ? 'to' : 'from'], other)) ?? calls[0];
+    calls.find((call) => isNamed(mesh, call[end === 'from' ? 'to' : 'from'], other)) ?? calls[0];
   if (last === undefined) return undefined;
   const nameOf = ({ workload, name }: Connection['from']) =>
     stableName(workload) || name || 'no known pod';
@@ -30,7 +31,7 @@ export function* describeEnded(
   return `it has ended or is scaled to zero. Its last call, at ${new Date(last.last_seen_ms).toISOString()}, was ${call}${today}`;
 }
 
-function isNamed({ name, workload }: Connection['from'], key: string): boolean {
+function isNamed(mesh: ReportInput, { name, workload }: Connection['from'], key: string): boolean {
   const keyOf = (text: string) => text.replace(/\/[^/]+\//, '/');
-  return [name, keyOf(workload), keyOf(stableName(workload))].includes(key);
+  return [name, keyOf(workload), keyOf(presentName(mesh.observations, workload))].includes(key);
 }

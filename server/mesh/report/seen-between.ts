@@ -4,6 +4,7 @@ import type { Pod, Service } from '../model/facts.ts';
 import { knownConnections } from '../observations/connections.ts';
 import { gapsOf, isReporting, type Gap } from '../observations/coverage.ts';
 import { callerNameOf, sharedName } from '../observations/fact.ts';
+import { presentName } from '../observations/present-name.ts';
 import type { Connection } from './connection-log.ts';
 import type { ReportInput } from './report-input.ts';
 import type { Steps } from './steps.ts';
@@ -37,9 +38,11 @@ export function* seenBetween(
   const byPod = matching(({ from }) => isCaller(from), isCalled);
   const callerNames = new Set(callers.flatMap(({ workload }) => [workload, sharedName(workload)]));
   const calledWorkloads = new Set(pods.map(({ workload }) => workload));
+  const isIn = (names: ReadonlySet<string>, { workload }: End) =>
+    names.has(workload) || names.has(presentName(mesh.observations, workload));
   const byWorkload = matching(
-    (one) => callerNames.has(one.from.workload) || callerNames.has(callerNameOf(one)),
-    (end) => isCalled(end) || calledWorkloads.has(end.workload),
+    (one) => isIn(callerNames, one.from) || callerNames.has(callerNameOf(one)),
+    (end) => isCalled(end) || isIn(calledWorkloads, end),
   );
   // A stored connection names only the newest pods of two workloads, so stored plaintext may have come from any of their pods.
   const isLocal = nodes.every((node) => mesh.isServed(node));

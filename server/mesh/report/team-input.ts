@@ -17,6 +17,7 @@ import type { ReportObjects } from '../model/mesh-objects.ts';
 import { findPlainCause, mayGetTraffic, type Route } from '../model/routes.ts';
 import { namespaceOf, stableName, type Fact, type Observation } from '../observations/fact.ts';
 import type { ObservationsView } from '../observations/observation-mirror.ts';
+import { presentName } from '../observations/present-name.ts';
 import type { Policy } from '../policy/resolve-policy.ts';
 import type { Connection } from './connection-log.ts';
 import type { ReportInput } from './report-input.ts';
@@ -28,7 +29,7 @@ type Call = Pick<Connection, 'from' | 'to' | 'outcome'>;
 interface Calls {
   readonly local: readonly Connection[];
   readonly stored: readonly Observation<'connection'>[];
-  /** The stable names of the workloads at both ends. */
+  /** The stable names of the workloads at both ends, as stored and as they are today. */
   readonly workloads: ReadonlySet<string>;
   readonly services: ReadonlySet<string>;
   /** The SPIFFE IDs with which the team has called. */
@@ -90,7 +91,8 @@ function* callsOf({ connections, observations }: ReportInput, team: string): Ste
     const isOutgoing = namespaceOf(from.name) === team;
     // Only the caller saw a call to a Service, whose name may be a guess from a node port.
     if (!isOutgoing && (to.kind !== 'pod' || namespaceOf(to.name) !== team)) return [];
-    workloads.add(stableName(from.workload)).add(stableName(to.workload));
+    for (const { workload } of [from, to])
+      workloads.add(stableName(workload)).add(presentName(observations, workload));
     if (to.kind === 'service') services.add(to.name);
     // The team's own sidecars can report any identity, so only a peer's word counts.
     if (isOutgoing && reporterOf(call) !== team) ownIds.add(from.spiffe_id);
