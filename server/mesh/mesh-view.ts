@@ -16,6 +16,6 @@ export interface MeshView extends ReportInput {
   readonly objects: ObjectsView;
   readonly observations: ObservationsView &
     Readonly<Pick<ObservationMirror, 'size' | 'isLoaded' | 'quotaWarnings'>>;
-  readonly sidecars: Omit<SidecarStates, 'record' | 'changedNamespaces'>;
+  readonly sidecars: Omit<SidecarStates, 'record' | 'changedPods'>;
   readonly updater: Pick<TableUpdater, 'update' | 'isRelisting'>;
 }

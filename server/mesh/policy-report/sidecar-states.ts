@@ -14,7 +14,6 @@ import {
 import type { Pod } from '../model/facts.ts';
 import type { ObjectsView } from '../model/mesh-objects.ts';
 import { hasHeartbeat } from '../observations/coverage.ts';
-import { namespaceOf } from '../observations/fact.ts';
 import type { ObservationMirror } from '../observations/observation-mirror.ts';
 import type { PolicySet } from '../policy/policy-set.ts';
 import type { Policy } from '../policy/resolve-policy.ts';
@@ -39,7 +38,7 @@ export class SidecarStates {
   readonly #mesh: Mesh;
   /** By the list of a namespace's policies, which is replaced when one of them changes. */
   readonly #wanted = new WeakMap<readonly Policy[], WeakMap<Pod, string>>();
-  /** The reports at the last call of `changedNamespaces`, by node; without one, whether its agent was connected. */
+  /** The reports at the last call of `changedPods`, by node; without one, whether its agent was connected. */
   #seen = new Map<string, SidecarReport | boolean>();
   #wasStale = false;
   #wasFailing = false;
@@ -119,9 +118,9 @@ export class SidecarStates {
     return { reason: 'Pending', message: `the sidecar has not accepted the present ${what} yet` };
   }
 
-  /** Returns the namespaces for whose pods an answer may have changed since the last call, other than by a pod or a policy. */
-  changedNamespaces(): Iterable<string> {
-    const { nodeUids, namespaces } = this.#mesh.objects;
+  /** Returns the keys of the pods for which an answer may have changed since the last call, other than by a pod or a policy. */
+  changedPods(): ReadonlySet<string> | 'all' {
+    const { nodeUids } = this.#mesh.objects;
     const { observations, clock } = this.#mesh;
     const before = this.#seen;
     this.#seen = new Map(
@@ -135,9 +134,9 @@ export class SidecarStates {
     const [wasStale, wasFailing] = [this.#wasStale, this.#wasFailing];
     this.#wasFailing = observations.isFailing;
     this.#wasStale = this.#isOwnTableStale;
-    if (wasStale !== this.#wasStale || wasFailing !== this.#wasFailing) return namespaces.keys();
+    if (wasStale !== this.#wasStale || wasFailing !== this.#wasFailing) return 'all';
 
-    if (before.size !== this.#seen.size) return namespaces.keys();
+    if (before.size !== this.#seen.size) return 'all';
     const changed = new Set<string>();
     for (const [node, report] of this.#seen) {
       const previous = before.get(node);
@@ -148,9 +147,9 @@ export class SidecarStates {
         typeof report !== 'object' ||
         previous.is_table_stale !== report.is_table_stale
       )
-        return namespaces.keys();
+        return 'all';
       for (const line of linesOf(previous).symmetricDifference(linesOf(report)))
-        changed.add(namespaceOf(line));
+        changed.add(line.slice(0, line.indexOf(' ')));
     }
     return changed;
   }

@@ -53,8 +53,10 @@ export class StatusWriter {
 
   /** Rejects with the first failure. A namespace that fails, or has too many writes, continues in the next call, after all others. */
   async write(signal: AbortSignal): Promise<void> {
-    for (const namespace of this.#mesh.sidecars.changedNamespaces())
-      this.namespaceChanged(namespace);
+    const { objects, sidecars } = this.#mesh;
+    const changed = sidecars.changedPods();
+    if (changed === 'all') for (const name of objects.namespaces.keys()) this.namespaceChanged(name);
+    else for (const key of changed) this.podChanged(objects.pods.get(key));
     this.#queueChanges();
     this.#podsInTurn = 0;
     for (const namespace of [...this.#queue]) {
