@@ -19,6 +19,7 @@ export const adviceRules: readonly Rule[] = [
     fix: 'set node.id and node.cluster in the bootstrap, unless you pass --service-node and --service-cluster',
     find: (config) => {
       if (config.sources.length === 0 || config.bootstrap === undefined) return [];
+      if (config.isInjected) return [];
       const node = config.bootstrap.get('node');
       const isComplete = ['id', 'cluster'].every((key) => (node?.get(key)?.text() ?? '') !== '');
       return isComplete ? [] : [node ?? config.bootstrap];

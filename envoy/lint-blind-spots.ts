@@ -1,5 +1,6 @@
 import type { ConfigReader } from './config-resources.ts';
 import { mapsBelow, type ConfigNode } from './config-tree.ts';
+import { isMeantAsPlaintext } from './lint-injected-sidecar.ts';
 import { doubtAbout } from './lint-loose-matcher.ts';
 import {
   sanMatchers,
@@ -7,11 +8,16 @@ import {
   untrustedSettings,
   usesSpiffeValidator,
   validationSettings,
+  type EnvoyConfig,
   type TlsContext,
 } from './lint-model.ts';
 
 /** Warns of the ways around a checked context that no rule can judge. */
-export function warnOfBlindSpots(context: TlsContext, warn: ConfigReader['warn']): void {
+export function warnOfBlindSpots(
+  config: EnvoyConfig,
+  context: TlsContext,
+  warn: ConfigReader['warn'],
+): void {
   const { common, owner } = context;
   const extensions = [
     ...(common.get('custom_handshaker')?.items() ?? []),
@@ -29,6 +35,7 @@ export function warnOfBlindSpots(context: TlsContext, warn: ConfigReader['warn']
     'transport_socket_matches',
   ].flatMap((field) => owner.get(field)?.items() ?? []);
   for (const node of alternatives.filter(isPlaintext)) {
+    if (config.isInjected && isMeantAsPlaintext(node)) continue;
     warn(node, 'connections that match here use no TLS, so their peers are not verified');
   }
   const matches = owner.get('transport_socket_matches')?.items() ?? [];

@@ -1,5 +1,6 @@
 import { bootstrapOf, findSecret, resourcesOf, type ConfigReader } from './config-resources.ts';
 import { mapsBelow, type ConfigNode } from './config-tree.ts';
+import { isInjectedSidecar, isProbeCluster } from './lint-injected-sidecar.ts';
 
 /** A TLS context that gets a secret through a gRPC SDS subscription. */
 export interface TlsContext {
@@ -18,6 +19,8 @@ export interface TlsContext {
 /** The input of the lint rules, from a bootstrap or from `/config_dump`. */
 export interface EnvoyConfig {
   readonly bootstrap: ConfigNode | undefined;
+  /** True for a sidecar that the mesh has added to a pod, a Compose service or a machine. */
+  readonly isInjected: boolean;
   readonly clusters: ReadonlyMap<string, ConfigNode>;
   readonly contexts: readonly TlsContext[];
   /** The SDS subscriptions, one for each slot with an `api_config_source`. */
@@ -34,10 +37,15 @@ interface SdsSource {
 
 /** Collects the SDS-related parts of a configuration. */
 export function readEnvoyConfig(root: ConfigNode, reader: ConfigReader): EnvoyConfig {
-  const clusters = resourcesOf(root, 'cluster', reader);
-  const listeners = resourcesOf(root, 'listener', reader);
+  const bootstrap = bootstrapOf(root);
+  const isInjected = isInjectedSidecar(bootstrap);
+  // The agent writes such a sidecar's dynamic resources, so lint need not read them.
+  const resourceReader = isInjected ? { ...reader, warn: () => undefined } : reader;
+  const clusters = resourcesOf(root, 'cluster', resourceReader);
+  const listeners = resourcesOf(root, 'listener', resourceReader);
+  const upstreams = isInjected ? clusters.filter((cluster) => !isProbeCluster(cluster)) : clusters;
   const contexts = [
-    ...clusters.flatMap((owner) => contextsBelow(root, { owner, direction: 'upstream' }, reader)),
+    ...upstreams.flatMap((owner) => contextsBelow(root, { owner, direction: 'upstream' }, reader)),
     ...listeners.flatMap((owner) =>
       contextsBelow(root, { owner, direction: 'downstream' }, reader),
     ),
@@ -45,7 +53,8 @@ export function readEnvoyConfig(root: ConfigNode, reader: ConfigReader): EnvoyCo
   const slots = contexts.flatMap((one) => [...one.certificates, ...one.bundles]);
   const fromFiles = [...clusters, ...listeners].filter(({ place }) => place.file !== undefined);
   return {
-    bootstrap: bootstrapOf(root),
+    bootstrap,
+    isInjected,
     clusters: new Map(clusters.map((one) => [one.get('name')?.text() ?? '', one])),
     contexts,
     sources: slots.flatMap((slot) => sourceOf(slot) ?? []),

@@ -1,4 +1,5 @@
 import type { Rule } from './lint-rule.ts';
+import { hasFederatedCallers } from './lint-injected-sidecar.ts';
 import { isLoose } from './lint-loose-matcher.ts';
 import {
   sanMatchers,
@@ -7,6 +8,7 @@ import {
   untrustedSettings,
   usesSpiffeValidator,
   validationSettings,
+  type EnvoyConfig,
   type TlsContext,
 } from './lint-model.ts';
 
@@ -57,11 +59,10 @@ export const validationRules: readonly Rule[] = [
     risk: 'the matcher also accepts SPIFFE IDs that nobody meant, possibly of other trust domains',
     fix: 'match the exact SPIFFE ID, or a prefix that ends with a slash: spiffe://example.org/shop/',
     find: (config) =>
-      config.contexts.flatMap((one) =>
-        sanMatchers(one)
-          .filter(isLoose)
-          .map((matcher) => matcher.node),
-      ),
+      config.contexts
+        .filter((context) => !leavesCallersToPolicies(config, context))
+        .flatMap((context) => sanMatchers(context).filter(isLoose))
+        .map((matcher) => matcher.node),
   },
   {
     rule: 'untrusted-accepted',
@@ -113,6 +114,16 @@ export const validationRules: readonly Rule[] = [
         .map((one) => one.node.get('require_client_certificate') ?? one.common),
   },
 ];
+
+/** Returns true if a listener only verifies federated callers, whom the mesh then authorizes. */
+function leavesCallersToPolicies(config: EnvoyConfig, context: TlsContext): boolean {
+  return (
+    config.isInjected &&
+    hasFederatedCallers(config.bootstrap) &&
+    context.direction === 'downstream' &&
+    usesSpiffeValidator(context)
+  );
+}
 
 /** Returns true if a validation context has something to verify a certificate against. */
 function hasTrustAnchor(context: TlsContext): boolean {

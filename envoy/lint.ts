@@ -29,7 +29,7 @@ export function lintEnvoyConfig(text: string, options: LintOptions = {}): LintRe
     void warnings.push({ ...node.place, message });
   const config = readEnvoyConfig(root, { readFile: options.readFile, warn });
   for (const context of config.contexts) {
-    warnOfBlindSpots(context, warn);
+    warnOfBlindSpots(config, context, warn);
     warnOfDoubts(context, warn);
   }
   if (config.contexts.length === 0 && !config.usesToken)

@@ -4,6 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { lintEnvoyConfig } from '../../envoy/lint.ts';
 import { machineFiles, redirectCommand } from '../../mesh/vm/machine-files.ts';
 import { envoyBinary } from '../../testkit/envoy/envoy-binary.ts';
 import { annotationsWith, podLimits } from '../../testkit/mesh/pod-limits.ts';
@@ -23,9 +24,29 @@ for (const [name, golden] of Object.entries(goldenPods)) {
     }
     assert.equal(runRedirect(golden.pod, 'nft --check', golden.variables), '');
   });
+
+  test(`envoy lint has nothing to say about the golden pod "${name}"`, () => {
+    assert.deepEqual(lintMessagesOf(envoyArgumentsOf(golden.pod).at(-1) ?? ''), []);
+  });
 }
 
-test('Envoy and nft accept the files of a machine at every limit', () => {
+for (const [name, from, to, expected] of [
+  ['strict', '"spiffe://example.test/"', '"spiffe://"', /^san-matcher-loose$/],
+  ['federated', '"callers":"federated"', '"callers":""', /^san-matcher-loose$/],
+  ['federated', '"require_client_certificate":true,', '', /^client-certificate-optional$/],
+  ['permissive', '"name":"plaintext"', '"name":"other"', /use no TLS/],
+  ['probes', '"door_1"', '"other"', /this TLS context was not checked/],
+] as const) {
+  test(`envoy lint reports the golden pod "${name}" after a change of ${from}`, () => {
+    const { pod } = goldenPods[name] ?? assert.fail(name);
+    const changed = JSON.stringify(bootstrapOf(pod)).replaceAll(from, to);
+    const [message = '', ...others] = lintMessagesOf(changed);
+    assert.match(message, expected);
+    assert.deepEqual(others, []);
+  });
+}
+
+test('Envoy, envoy lint and nft accept the files of a machine at every limit', () => {
   // A machine has no outside APIs, and the ports beside its own take two of the exclusions.
   const annotations = annotationsWith({ ...podLimits, apis: 0, excludedInbound: 254 });
   const networks = annotations['sigil/exclude-outbound-networks']
@@ -39,6 +60,7 @@ test('Envoy and nft accept the files of a machine at every limit', () => {
   };
   const path = join(temporaryFolder(), 'envoy.json');
   writeFileSync(path, machineFiles(machine).bootstrap);
+  assert.deepEqual(lintMessagesOf(readFileSync(path, 'utf8')), []);
   execFileSync(
     envoy,
     ['--mode', 'validate', '--service-node', 'a', '--service-cluster', 'a', '-c', path],
@@ -51,6 +73,12 @@ test('Envoy and nft accept the files of a machine at every limit', () => {
   );
   assert.deepEqual([status, String(stderr)], [0, '']);
 });
+
+/** Returns the rule of each finding, and the text of each warning. */
+function lintMessagesOf(bootstrap: string): string[] {
+  const { findings, warnings } = lintEnvoyConfig(bootstrap);
+  return [...findings.map(({ rule }) => rule), ...warnings.map(({ message }) => message)];
+}
 
 /** Returns a bootstrap that has each served resource in its place, because Envoy validates without an agent. */
 function withServedResources(golden: GoldenPod): string {
