@@ -201,9 +201,10 @@ for (const [name, change, warning] of [
   ['a node that only flags name', { nodeByFlags: true }, /^node-identity-missing/],
 ] as const) {
   test(`envoy lint only warns of ${name}, which admits only the right peer`, async () => {
-    const { admitted, rules, warnings, failure } = await judge(change, 0);
+    const { admitted, rules, warnings, failure } = await judge(withoutResumption(change), 0);
     assert.deepEqual([failure, admitted, rules], [undefined, ['right'], []]);
-    assert.ok(warnings.some(({ message }) => warning.test(message)));
+    assert.match(warnings[0]?.message ?? '', warning);
+    assert.deepEqual(warnings.slice(1), []);
   });
 }
 
@@ -230,6 +231,14 @@ test('envoy lint reports a missing api_type, with which Envoy does not start', a
   const { rules, failure } = await judge({ api: { api_type: undefined } }, 0);
   assert.deepEqual([failure !== undefined, rules], [true, ['sds-api-type-wrong']]);
 });
+
+/** Turns session resumption off, which otherwise causes a warning of its own. */
+function withoutResumption(change: Change): Change {
+  const settings = change.upstream
+    ? { max_session_keys: 0 }
+    : { disable_stateless_session_resumption: true, disable_stateful_session_resumption: true };
+  return { ...change, tls: { ...change.tls, ...settings } };
+}
 
 async function judge(change: Change, seed: number) {
   const [port, peerPort] = [await freePort(), await freePort()];
