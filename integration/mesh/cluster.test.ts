@@ -30,6 +30,13 @@ import { replaceCa } from './replace-ca.ts';
 /** For manual runs: how long the server stays down. */
 const outageMs = Number(process.env['SIGIL_MESH_OUTAGE_SECONDS'] ?? 0) * 1000;
 
+/** Prints the logs of the server, the agents and the tutorial's sidecars, with each line's pod. */
+const printTutorialLogs = `
+  for program in sigil-server sigil-agent; do
+    kubectl -n sigil logs -l app.kubernetes.io/name=$program -c $program --tail=-1 --prefix
+  done
+  for app in web orders; do kubectl -n demo logs deployment/$app -c sigil-proxy --prefix; done`;
+
 suite(
   'the mesh on a kubeadm-like cluster',
   { skip: reasonToSkip({ like: 'kubeadm' }), timeout: 1_800_000 + outageMs },
@@ -148,18 +155,18 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
       },
     );
 
-    test('the Kubernetes tutorial prints what its page shows, and its sidecars start without a warning', async () => {
-      let log: string | undefined;
+    test('the Kubernetes tutorial prints what its page shows, and starts without a warning', async () => {
+      let log = '';
       await followTutorial('kubernetes', 'Start two applications in the mesh', async (commands) => {
-        if (commands.includes('policy suggest'))
-          log = await sh(
-            'for app in web orders; do kubectl -n demo logs deployment/$app -c sigil-proxy; done',
-          );
+        // The denial that follows is rightly logged as a warning.
+        if (commands.includes('policy suggest')) log = await sh(printTutorialLogs);
         return sh(
           `${sigilFunctionWithoutDocker}\n${commands.replaceAll('/tmp/', `${sigil.cluster.folder}/`)}`,
         );
       });
-      assert.deepEqual(warningsIn(log ?? assert.fail('the logs were not read')), []);
+      assert.match(log, /The mesh table is complete/);
+      assert.match(log, /Node attestation was successful/);
+      assert.deepEqual(warningsIn(log), []);
     });
 
     test('the policies that were suggested in Compose fit the same applications in the cluster', async (t) => {
