@@ -18,7 +18,7 @@ export function preludeOf(workspace: Workspace, bin = writeCommands(workspace)):
     trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT`;
 }
 
-/** Runs the README's "A first identity" and lints its sidecar. */
+/** Runs the script "A first identity" of the manual, and lints its sidecar. */
 export function followFirstIdentity(
   workspace: Workspace,
   port: number,
@@ -26,7 +26,7 @@ export function followFirstIdentity(
 ): Promise<string> {
   // Move sockets and port, because another Sigil on this machine may use the defaults.
   const socketOf = (program: string) => workspace.path(`${program}-socket`, 'api.sock');
-  const [commands = ''] = readPage('README.md').commandsOf('A first identity');
+  const [commands = ''] = readPage('docs/install.md').commandsOf('A first identity');
   const moved = commands
     .replaceAll('/tmp/', `${workspace.folder}/`)
     .replaceAll('8081', String(port))

@@ -197,7 +197,7 @@ test("sigil/testing loads with only testcontainers added, and its declarations c
   ]);
 });
 
-test('the commands of the README give a first identity from the installed package', () =>
+test('the script of docs/install.md gives a first identity from the installed package', () =>
   inWorkspace(async (empty) => {
     assert.match(await followFirstIdentity(empty, await freePort(), installed.bin), firstIdentity);
   }));
