@@ -10,7 +10,7 @@ export const { scripts } = JSON.parse(read('package.json')) as { scripts: Record
 /** Files in other suites' folders that `npm test` runs. */
 export const quickFiles = [
   'integration/compatibility/*.test.ts',
-  'integration/local/manual/readme.test.ts',
+  'integration/local/manual/first-identity.test.ts',
   'simulation/short-run.test.ts',
 ];
 
