@@ -164,8 +164,8 @@ ${JSON.stringify(object('Pod', `${at}/try`, podSpec([box()], spec), metadata))}\
           `${sigilFunctionWithoutDocker}\n${commands.replaceAll('/tmp/', `${sigil.cluster.folder}/`)}`,
         );
       });
+      assert.match(log, /Starting Server APIs/);
       assert.match(log, /The mesh table is complete/);
-      assert.match(log, /Node attestation was successful/);
       assert.deepEqual(warningsIn(log), []);
     });
 
