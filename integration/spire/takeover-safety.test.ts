@@ -310,7 +310,7 @@ await withPostgres('a copy of a SPIRE server that still runs', (postgres) => {
       await setup.takeover('-config', sigil.configPath, '-spireConfig', setup.spire.configPath);
       await setup.sql('DELETE FROM ca_journals');
       assert.match(await refusalOf(sigil), /has changed since the takeover, in ca_journals/);
-      await setup.sql('UPDATE migrations SET version = 26');
+      await setup.sql('UPDATE migrations SET version = 28');
       assert.match(await refusalOf(sigil), /has changed since the takeover, in its schema/);
       await setup.sql('DROP SCHEMA public CASCADE');
       await sigil.start();
