@@ -58,7 +58,9 @@ function liveSections(live: LiveState): Sections {
     Identity: [identity ? `${identity.spiffe_id}, valid until ${identity.expires_at}` : 'none'],
     Agent: [live.is_agent_connected ? 'connected' : 'not connected, so no change arrives'],
     Grants: live.admits_everybody ? ['everybody, until the agent has sent the grants'] : granted,
-    Retired: grants.retired.map(grantText),
+    Retired: grants.retired.map(
+      (chain) => `an earlier grant, kept only for open connections: ${grantText(chain)}`,
+    ),
     Blocked: grants.blocked,
     'HTTP rules': rules
       ? [
