@@ -50,12 +50,14 @@ peer linters 'ShellCheck and selene (conda-forge)' 'bash scripts/setup-linters.s
 peer h2load 'h2load (unpacked from Debian)' 'bash scripts/setup-h2load.sh'
 peer promtool 'promtool (unpacked from Debian)' 'bash scripts/setup-promtool.sh'
 peer moto 'moto, a mock of AWS (pip)' 'bash scripts/setup-moto.sh'
+peer stryker 'Stryker, for mutation testing (npm)' 'bash scripts/setup-stryker.sh'
 
 peers_of() {
   case $1 in
     check) echo helm linters envoy ;;
     gate) echo docker kubeadm envoy helm mesh-tools postgres ;;
     unit | slow | simulation | fuzz*) ;;
+    mutation) echo stryker ;;
     postgres) echo postgres pgbouncer ;;
     local) echo envoy postgres ;;
     attestors) echo attestor-tools ;;

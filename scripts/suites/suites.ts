@@ -35,11 +35,14 @@ export function findTestFiles(glob = '**/*.test.ts'): string[] {
   return globSync(glob, { cwd: root, exclude: ['node_modules', 'dist'] }).sort();
 }
 
-/** Returns the files of each suite of `.ci/run all`. That leaves out `test:fuzz`, which repeats files with more rounds. */
+/**
+ * Returns the files of each suite of `.ci/run all`. That leaves out `test:fuzz` and
+ * `test:mutation`, which repeat the files of other suites.
+ */
 export function filesBySuite(): Map<string, readonly string[]> {
   const suites = new Map([['unit', filesOfSuite('unit')]]);
   for (const [script, command] of Object.entries(scripts)) {
-    const name = /^test:(?!fuzz)(.+)/.exec(script)?.[1];
+    const name = /^test:(?!fuzz|mutation)(.+)/.exec(script)?.[1];
     if (name === undefined) continue;
     const isAssignedHere = command.includes(`--suite ${name}`);
     const text = command.replace(/scripts\/test-[-\w]+\.sh/, read);

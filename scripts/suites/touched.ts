@@ -30,6 +30,7 @@ const rows: readonly (readonly [glob: string, suites: readonly string[]])[] = [
   ['server/takeover/**', ['spire', 'postgres', 'clouds']],
   ['server/{vault,keyservice}/**', ['spire', 'clouds', 'kubernetes']],
   ['{integration/drills/**,docs/{storage,outages}.md}', ['drills']],
+  ['scripts/{mutation/**,setup-stryker.sh,test-mutation.sh}', []],
   ['simulation/**', ['simulation']],
 ];
 
