@@ -20,18 +20,22 @@ export interface StateSource {
   readonly revision: number;
 }
 
+/** Why the state is saved: for a transaction, or as a `refresh` of rows that were committed. */
+export type SaveKind = WriteKind | 'refresh';
+
 const kib = 1024;
 
 /** Kubernetes allows 1 MiB for all values of a Secret. */
 export const maxSecretBytes = 1020 * kib;
 
 /** The size up to which each kind of write may grow the value `state`. */
-const maxBytesOf: Readonly<Record<WriteKind, number>> = {
+const maxBytesOf: Readonly<Record<SaveKind, number>> = {
   growth: 700 * kib,
   upkeep: 820 * kib,
   denial: 950 * kib,
   keys: maxSecretBytes,
   removal: maxSecretBytes,
+  refresh: maxSecretBytes,
 };
 
 export const warningRatio = 0.8;
@@ -44,7 +48,7 @@ export function usedRatio(stateBytes: number): number {
 }
 
 /** Throws RESOURCE_EXHAUSTED if a write would grow the state into the space that is reserved for more important ones. */
-export function checkSpace(label: string, kind: WriteKind, before: number, after: number): void {
+export function checkSpace(label: string, kind: SaveKind, before: number, after: number): void {
   if (after <= Math.max(before, maxBytesOf[kind])) return;
   throw new SpiffeError('RESOURCE_EXHAUSTED', `${label} is full: ${whenFull}`);
 }

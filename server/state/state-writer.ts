@@ -7,7 +7,7 @@ import { readRevision } from '../datastore/sqlite/changes.ts';
 import type { Connection } from '../datastore/sqlite/connection.ts';
 import { trackWrites, type WriteKind } from '../datastore/sqlite/snapshot.ts';
 import { ReplacedError } from './claimed-secret.ts';
-import { usedRatio, warningRatio, whenFull } from './state-format.ts';
+import { usedRatio, warningRatio, whenFull, type SaveKind } from './state-format.ts';
 import type { StateSecrets } from './state-secrets.ts';
 
 interface StateWriterOptions {
@@ -21,7 +21,15 @@ interface StateWriterOptions {
   readonly onFatal: (error: Error) => void;
 }
 
-/** Decides when a running server writes its Secrets: essential rows before each commit, and the rest now and then. */
+/**
+ * Decides when a running server writes its Secrets:
+ *
+ * - Before a transaction with essential rows commits. If the write fails, so does the transaction.
+ * - At a refresh, every `refreshMs`: if a Secret no longer holds this server's state, a write has
+ *   failed, or the keys of an earlier key manager can go.
+ * - For derived rows, at most every `derivedMs`, and for observed traffic every `trafficMs`. Both
+ *   are also written at shutdown.
+ */
 export class StateWriter {
   readonly #options: StateWriterOptions;
   readonly #writable: Gauge;
@@ -47,13 +55,7 @@ export class StateWriter {
     const takeWriteKind = trackWrites(connection, trustDomain);
     connection.beforeCommit = () => {
       const kind = takeWriteKind();
-      if (kind === undefined) return undefined;
-      // Only `refresh` waits for a failing API server, so that writes do not queue up.
-      if (this.#failure !== undefined) throw new SpiffeError('STORAGE_UNAVAILABLE', this.#failure);
-      return this.#save(kind).catch((error: unknown) => {
-        if (!hasCode(error, 'RESOURCE_EXHAUSTED')) this.#noteFailure(error);
-        throw error;
-      });
+      return kind === undefined ? undefined : this.#saveBeforeCommit(kind);
     };
   }
 
@@ -98,6 +100,16 @@ export class StateWriter {
     if (isLast) await secrets.noteStopped().catch(() => undefined);
   }
 
+  #saveBeforeCommit(kind: WriteKind): Promise<void> {
+    // Only `refresh` waits for a failing API server, so that writes do not queue up.
+    if (this.#failure !== undefined) throw new SpiffeError('STORAGE_UNAVAILABLE', this.#failure);
+    return this.#save(kind).catch((error: unknown) => {
+      // A full Secret refuses only this write, and may still take a more important one.
+      if (!hasCode(error, 'RESOURCE_EXHAUSTED')) this.#noteFailure(error);
+      throw error;
+    });
+  }
+
   async #refreshState(isLast: boolean): Promise<void> {
     const { clock, connection, log, onFatal, secrets } = this.#options;
     const { isIntact, successor } = await secrets.inspect();
@@ -109,11 +121,10 @@ export class StateWriter {
       (isLast || clock.monotonic() - this.#saved.atMs >= derivedMs);
     const isDue = !isIntact || mayHoldFailedWrite || hasDroppedKeys || areDerivedRowsDue;
     // An empty server leaves the Secret empty, so that it never replaces the data of a volume.
-    if (isDue && revision > 0) {
-      // The first write must leave the reserve free. Later ones only repeat what was accepted, so
-      // they get the limit of removals, which is the whole Secret.
-      await this.#save(secrets.stateBytes === 0 ? 'growth' : 'removal');
-    }
+    const hasState = revision > 0;
+    // The first write brings a volume's state, which must leave space for blocks, bans and keys.
+    const isFirstWrite = secrets.stateBytes === 0;
+    if (isDue && hasState) await this.#save(isFirstWrite ? 'growth' : 'refresh');
     if (mayHoldFailedWrite) log.info('The state Secret can be written again');
     this.#failure = undefined;
     this.#writable.set(1);
@@ -122,7 +133,7 @@ export class StateWriter {
       onFatal(new ReplacedError(`${successor} has asked for the state`));
   }
 
-  async #save(kind: WriteKind): Promise<void> {
+  async #save(kind: SaveKind): Promise<void> {
     const { clock, connection, log, secrets } = this.#options;
     const [revision, before] = [readRevision(connection), this.usedRatio];
     await secrets.save(connection, kind);

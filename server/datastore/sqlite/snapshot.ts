@@ -56,33 +56,22 @@ export function trackWrites(
   trustDomain: TrustDomain,
 ): () => WriteKind | undefined {
   connection.script('PRAGMA temp_store = MEMORY; CREATE TEMP TABLE writes (kind TEXT)');
-  const ofBundle = (other: WriteKind) =>
-    `iif(NEW.trust_domain = '${trustDomain}', 'keys', '${other}')`;
-  const kinds: Readonly<Record<string, readonly [insert: string, update: string]>> = {
-    bundles: [ofBundle('growth'), ofBundle('upkeep')],
-    ca_journals: [`'keys'`, `'keys'`],
-    blocks: [`'denial'`, `'denial'`],
-    agents: [
-      `iif(NEW.can_reattest, 'upkeep', 'growth')`,
-      `iif(NEW.serial_number = '', 'denial', 'upkeep')`,
-    ],
-    entries: [`'growth'`, `'growth'`],
-    enrollment_uses: [`'upkeep'`, `'upkeep'`],
-  };
+  const triggers = triggersOf(trustDomain);
   for (const table of essentialTables) {
-    const [insert, update] = kinds[table] ?? [`'growth'`, `'upkeep'`];
-    const on = (event: string, when: string, kind: string) =>
+    const { insert, update, alsoWhen } = triggers[table];
+    const isEssential = `NOT ${isDerived(table, 'NEW')}`;
+    const wasEssential = `NOT ${isDerived(table, 'OLD')}`;
+    const track = (event: RowEvent, when: string, kind: string) =>
       connection.script(`CREATE TEMP TRIGGER track_${event}_${table} AFTER ${event} ON ${table}
-        WHEN ${when} BEGIN INSERT INTO writes VALUES (${kind}); END`);
-    const [isNew, isOld] = [`NOT ${isDerived(table, 'NEW')}`, `NOT ${isDerived(table, 'OLD')}`];
-    // An eviction must hold for every agent, and so must an enrolled pod's claim to its node.
-    const orAgent = (condition: string) => (table === 'agents' ? `OR ${condition}` : '');
-    on('INSERT', `${isNew} ${orAgent(`NEW.pod_uid <> ''`)}`, insert);
-    on('UPDATE', `${isNew} OR ${isOld} ${orAgent('NEW.pod_uid <> OLD.pod_uid')}`, update);
-    on('DELETE', `${isOld} ${orAgent('TRUE')}`, `'removal'`);
+        WHEN ${when} OR ${alsoWhen?.[event] ?? 'FALSE'}
+        BEGIN INSERT INTO writes VALUES (${kind}); END`);
+    track('INSERT', isEssential, insert);
+    track('UPDATE', `${isEssential} OR ${wasEssential}`, update);
+    track('DELETE', wasEssential, always('removal'));
   }
   return () => {
     const made = connection.all('DELETE FROM writes RETURNING kind').map((row) => row['kind']);
+    // A transaction with several kinds counts as the one that is refused first.
     return writeKinds.find((kind) => made.includes(kind));
   };
 }
@@ -108,6 +97,59 @@ export function buildDatabase(
   } finally {
     connection.close();
   }
+}
+
+type RowEvent = 'INSERT' | 'UPDATE' | 'DELETE';
+
+/** How the writes to one table count, as SQL expressions. Each deletion is a `removal`. */
+interface Triggers {
+  /** The WriteKind of a new row. */
+  readonly insert: string;
+  /** The WriteKind of a changed row. */
+  readonly update: string;
+  /** When a write counts although its row is derived. */
+  readonly alsoWhen?: Readonly<Record<RowEvent, string>>;
+}
+
+function triggersOf(trustDomain: TrustDomain): Record<(typeof essentialTables)[number], Triggers> {
+  const isOwnBundle = `NEW.trust_domain = '${trustDomain}'`;
+  const isBanned = `NEW.serial_number = ''`;
+  return {
+    bundles: {
+      insert: either(isOwnBundle, 'keys', 'growth'),
+      update: either(isOwnBundle, 'keys', 'upkeep'),
+    },
+    ca_journals: { insert: always('keys'), update: always('keys') },
+    entries: { insert: always('growth'), update: always('growth') },
+    agents: {
+      insert: either('NEW.can_reattest', 'upkeep', 'growth'),
+      update: either(isBanned, 'denial', 'upkeep'),
+      alsoWhen: {
+        // A successor must know which enrolled pod has claimed a node.
+        INSERT: `NEW.pod_uid <> ''`,
+        UPDATE: 'NEW.pod_uid <> OLD.pod_uid',
+        // An eviction must hold for every agent.
+        DELETE: 'TRUE',
+      },
+    },
+    blocks: { insert: always('denial'), update: always('denial') },
+    join_tokens: { insert: always('growth'), update: always('upkeep') },
+    bootstrap_tokens: { insert: always('growth'), update: always('upkeep') },
+    federation_relationships: { insert: always('growth'), update: always('upkeep') },
+    enrollment_profiles: { insert: always('growth'), update: always('upkeep') },
+    enrollment_digests: { insert: always('growth'), update: always('upkeep') },
+    enrollment_uses: { insert: always('upkeep'), update: always('upkeep') },
+    enrollment_restores: { insert: always('growth'), update: always('upkeep') },
+    reviewer_versions: { insert: always('growth'), update: always('upkeep') },
+  };
+}
+
+function always(kind: WriteKind): string {
+  return `'${kind}'`;
+}
+
+function either(condition: string, ifTrue: WriteKind, ifFalse: WriteKind): string {
+  return `iif(${condition}, '${ifTrue}', '${ifFalse}')`;
 }
 
 function isDerived(table: string, row: string): string {
