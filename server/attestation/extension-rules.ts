@@ -10,19 +10,29 @@ import type { NodeAttestation } from './node-attestor.ts';
 /** One of the two X509-SVIDs in an agent's record. */
 export type RecordedSvid = Pick<Agent, 'serialNumber' | 'expiresAtMs'>;
 
-/** Returns a new serial number of 20 bytes, the most that RFC 5280 allows, which stands for `recorded`. */
+// The serial number of an extension has 160 bits, the most that RFC 5280 allows:
+//
+//   | marker: 2 bits | random: 30 bits | the low bits of the recorded serial number: 128 bits |
+const randomBits = 30;
+const recordedBits = 128;
+/** The 0 keeps the number positive. The 1 makes it larger than any other that Sigil issues. */
+const marker = 0b01n;
+const markerShift = BigInt(randomBits + recordedBits);
+
+/** Returns a new serial number which stands for `recorded`. */
 export function createExtensionSerial(recorded: string): Uint8Array {
-  const head = randomBytes(4);
-  head.writeUInt8(0x40 | (head.readUInt8() & 0x3f));
-  const tail = lowBitsOf(recorded).toString(16).padStart(32, '0');
-  return Buffer.concat([head, Buffer.from(tail, 'hex')]);
+  const random = BigInt.asUintN(randomBits, BigInt(randomBytes(4).readUInt32BE()));
+  const serial = (marker << markerShift) | (random << BigInt(recordedBits)) | lowBitsOf(recorded);
+  return Buffer.from(serial.toString(16), 'hex');
 }
 
 /** Returns true if a decimal serial number is the recorded one, or that of an extension of it. */
 export function standsFor(presented: string, recorded: string): boolean {
+  // A ban empties the recorded numbers, and that of a renewal is empty until there is one.
   if (recorded === '') return false;
   if (presented === recorded) return true;
-  return BigInt(presented) >> 158n === 1n && lowBitsOf(presented) === lowBitsOf(recorded);
+  const isExtension = BigInt(presented) >> markerShift === marker;
+  return isExtension && lowBitsOf(presented) === lowBitsOf(recorded);
 }
 
 /** Returns the active or the renewed SVID of the record, whichever the presented serial number stands for. */
@@ -35,9 +45,14 @@ export function findRecordedSvid(agent: Agent, presented: string): RecordedSvid 
 /** Returns true if a verified attestation repeats that of a known agent, and uses up nothing that must be recorded. */
 export function isRepetition(agent: Agent, type: string, attestation: NodeAttestation): boolean {
   const { canReattest, enrolled, isFirstUseOnly, tokenHash, tokenUse } = attestation;
-  if (agent.serialNumber === '' || agent.attestationType !== type) return false;
-  if (isFirstUseOnly === true || tokenHash !== undefined || tokenUse !== undefined) return false;
-  return canReattest && agent.canReattest && isSameEnrollment(agent, enrolled?.claim);
+  const isBanned = agent.serialNumber === '';
+  if (isBanned) return false;
+  if (agent.attestationType !== type) return false;
+  const mustBeRecorded =
+    isFirstUseOnly === true || tokenHash !== undefined || tokenUse !== undefined;
+  if (mustBeRecorded) return false;
+  if (!canReattest || !agent.canReattest) return false;
+  return isSameEnrollment(agent, enrolled?.claim);
 }
 
 function isSameEnrollment(agent: Agent, claim: EnrollmentClaim | undefined): boolean {
@@ -45,10 +60,12 @@ function isSameEnrollment(agent: Agent, claim: EnrollmentClaim | undefined): boo
   if (enrollment === undefined || claim === undefined) return enrollment === claim;
   const fields = ['profile', 'version', 'cluster', 'nodeUid'] as const;
   if (fields.some((field) => enrollment[field] !== claim[field])) return false;
+  const hasReplayLimit = claim.use !== undefined;
   // Only the datastore knows whether the token of another pod has enrolled another agent.
-  return claim.use === undefined ? !blocksClaim(agent, claim) : enrollment.podUid === claim.podUid;
+  if (hasReplayLimit) return enrollment.podUid === claim.podUid;
+  return !blocksClaim(agent, claim);
 }
 
 function lowBitsOf(serialNumber: string): bigint {
-  return BigInt.asUintN(128, BigInt(serialNumber));
+  return BigInt.asUintN(recordedBits, BigInt(serialNumber));
 }
