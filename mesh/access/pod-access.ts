@@ -37,12 +37,23 @@ interface Identities {
 }
 
 /**
- * `open`: no policy selects the pod. `refused`: the port is strict, and the call is plaintext. `foreign`: no policy
- * enforces, and the caller is of another trust domain or a refused agent. `unknown` names the rule that may allow the call.
+ * Why a call fails before any policy rule is read:
+ *
+ * - `refused`: the port is strict, and the call is plaintext.
+ * - `blocked`: an operator has blocked the caller's SPIFFE ID.
+ * - `foreign`: no policy enforces, and the caller is of another trust domain or a refused agent.
  */
+type Refusal = 'refused' | 'blocked' | 'foreign';
+
+interface MatchedRule<P> {
+  readonly policy: P;
+  readonly ruleIndex: number;
+}
+
+/** `open`: no policy selects the pod. `unknown` names the rule that may allow the call. */
 type Decision<P> =
-  | { readonly outcome: 'open' | 'refused' | 'blocked' | 'foreign' | 'denied' }
-  | { readonly outcome: 'allowed' | 'unknown'; readonly policy: P; readonly ruleIndex: number };
+  | { readonly outcome: Refusal | 'open' | 'denied' }
+  | ({ readonly outcome: 'allowed' | 'unknown' } & MatchedRule<P>);
 
 export class PodAccess<P extends AccessPolicy = AccessPolicy> {
   /**
@@ -57,15 +68,9 @@ export class PodAccess<P extends AccessPolicy = AccessPolicy> {
 
   /** `policies` are those that apply in the pod's namespace. */
   constructor(pod: CalledPod, policies: readonly P[], identities?: Identities) {
-    const {
-      enforcing,
-      own,
-      cluster = [],
-    } = Object.groupBy(selectPolicies(policies, pod.labels), (one) => {
-      if (one.isEnforcing !== false) return 'enforcing';
-      return one.isClusterWide ? 'cluster' : 'own';
-    });
-    this.policies = enforcing ?? own ?? cluster;
+    const selecting = selectPolicies(policies, pod.labels);
+    const { enforcing, namespaceAudit, clusterAudit } = Object.groupBy(selecting, precedenceOf);
+    this.policies = enforcing ?? namespaceAudit ?? clusterAudit ?? [];
     this.isEnforced = enforcing !== undefined;
     this.#pod = pod;
     this.#identities = identities;
@@ -73,22 +78,23 @@ export class PodAccess<P extends AccessPolicy = AccessPolicy> {
 
   /** Decides a call. Only `refused` holds for a call that bypasses the policies; see `findBypass`. */
   decide(call: Access): Decision<P> {
-    const { caller, port } = call;
-    if (caller === plaintextCaller) {
-      if (!hasPort(this.#permissivePorts, port)) return { outcome: 'refused' };
-    } else if (this.#identities !== undefined) {
-      if (this.#identities.blocked.has(caller)) return { outcome: 'blocked' };
-      if (!this.isEnforced && mustBeNamed(caller, this.#identities)) return { outcome: 'foreign' };
-    }
-    const access = { ...call, isHttpPort: this.#pod.sidecar?.httpPorts?.includes(port) };
-    for (const outcome of ['allowed', 'unknown'] as const)
-      for (const policy of this.policies) {
-        const ruleIndex = policy.rules.findIndex((rule) =>
-          ruleAllows(rule, access, outcome === 'unknown'),
-        );
-        if (ruleIndex >= 0) return { outcome, policy, ruleIndex };
-      }
-    return { outcome: this.policies.length === 0 ? 'open' : 'denied' };
+    // 1. Some callers are turned away whatever the policy rules say.
+    const refusal = this.#findRefusal(call);
+    if (refusal !== undefined) return { outcome: refusal };
+
+    // 2. A pod that no policy selects accepts all others.
+    if (this.policies.length === 0) return { outcome: 'open' };
+
+    // 3. Policies only allow, so one matching rule of any policy is enough.
+    const certain = this.#findRule(call, { ifUnknown: false });
+    if (certain !== undefined) return { outcome: 'allowed', ...certain };
+
+    // 4. A rule may depend on an address, or on the end of a path, that was not kept.
+    const possible = this.#findRule(call, { ifUnknown: true });
+    if (possible !== undefined) return { outcome: 'unknown', ...possible };
+
+    // 5. What no rule allows is denied.
+    return { outcome: 'denied' };
   }
 
   /** Returns why neither policies nor blocks have an effect on a port. */
@@ -138,6 +144,26 @@ export class PodAccess<P extends AccessPolicy = AccessPolicy> {
     return requests.every((inner) => allowed.some((outer) => coversRequests(outer, inner)));
   }
 
+  #findRefusal({ caller, port }: Access): Refusal | undefined {
+    if (caller === plaintextCaller)
+      return hasPort(this.#permissivePorts, port) ? undefined : 'refused';
+    if (this.#identities === undefined) return undefined;
+    if (this.#identities.blocked.has(caller)) return 'blocked';
+    // Where a policy enforces, its rules decide about such a caller too.
+    if (!this.isEnforced && mustBeNamed(caller, this.#identities)) return 'foreign';
+    return undefined;
+  }
+
+  /** Returns the first rule that allows the call. With `ifUnknown`, one that may allow it counts. */
+  #findRule(call: Access, { ifUnknown }: { ifUnknown: boolean }): MatchedRule<P> | undefined {
+    const access = { ...call, isHttpPort: this.#pod.sidecar?.httpPorts?.includes(call.port) };
+    for (const policy of this.policies) {
+      const ruleIndex = policy.rules.findIndex((rule) => ruleAllows(rule, access, ifUnknown));
+      if (ruleIndex >= 0) return { policy, ruleIndex };
+    }
+    return undefined;
+  }
+
   get #rules(): ResolvedRule[] {
     return this.policies.flatMap(({ rules }) => rules);
   }
@@ -153,6 +179,11 @@ export function agentPrefixOf(trustDomain: string): string {
   return `spiffe://${trustDomain}/spire/agent/`;
 }
 
+function precedenceOf(policy: AccessPolicy): 'enforcing' | 'namespaceAudit' | 'clusterAudit' {
+  if (policy.isEnforcing !== false) return 'enforcing';
+  return policy.isClusterWide ? 'clusterAudit' : 'namespaceAudit';
+}
+
 /** Returns true for an identity that a pod without an enforcing policy does not accept. */
 function mustBeNamed(caller: string, { trustDomain, refusesAgents = false }: Identities): boolean {
   if (!caller.startsWith(`spiffe://${trustDomain}/`)) return true;
@@ -162,10 +193,11 @@ function mustBeNamed(caller: string, { trustDomain, refusesAgents = false }: Ide
 /** Returns why policies have no effect on a pod; undefined if its sidecar enforces them. */
 export function findEnforcementGap({ sidecar }: CalledPod): string | undefined {
   if (sidecar === undefined) return 'no sidecar';
-  return (sidecar.protocol ?? 2) < 2
-    ? 'the sidecar is too old to enforce policies; restart the pod'
-    : undefined;
+  const isTooOld = sidecar.protocol !== undefined && sidecar.protocol < firstEnforcingProtocol;
+  return isTooOld ? 'the sidecar is too old to enforce policies; restart the pod' : undefined;
 }
+
+const firstEnforcingProtocol = 2;
 
 /** Returns the policies as they would be in mode Enforce. */
 export function asEnforcing<P extends AccessPolicy>(policies: readonly P[]): P[] {
