@@ -18,7 +18,8 @@ export const k8sCheck = createK8sCheck(configFlags, async (flags, io) => {
   };
 });
 
-async function checkSync(socketPath: string | undefined, io: CliIo): Promise<Finding> {
+/** Asks the running agent whether it syncs with the server, and advises by the cause if not. */
+export async function checkSync(socketPath: string | undefined, io: CliIo): Promise<Finding> {
   const { ok, warning, missing } = findingsAbout('The running agent');
   const what = 'a sync with the server';
   if (socketPath === undefined) return warning(what, 'not checked', 'set admin_socket_path');
@@ -33,7 +34,10 @@ async function checkSync(socketPath: string | undefined, io: CliIo): Promise<Fin
   if (status.state === 'active' && status.sync_error === '') return ok(what);
   const cause = status.state_error || status.sync_error || `the agent is ${status.state}`;
   const fix = cause.includes('unknown authority')
-    ? "the server has another root: restore the server's backup, or restart all agents to accept that root"
+    ? whenRootDiffers
     : 'run "sigil k8s check", which examines the server; see docs/outages.md';
   return missing(what, cause, fix);
 }
+
+const whenRootDiffers =
+  "the server has another root: if it has lost its state, restore its backup. Otherwise the chart's agents read the new root by themselves within minutes; restart other agents with the new bundle";
