@@ -30,14 +30,16 @@ export function readPublishedAuthorities(
 /** Returns the CAs that the journals of all servers record, including revoked ones. */
 export function readJournalCas(
   database: RowReader,
-): (StoredAuthority & { readonly isRoot: boolean })[] {
-  const rows = database.all(`SELECT ca.value ->> '$.chainDer[0]' AS der
+): (StoredAuthority & { readonly isRoot: boolean; readonly isOld: boolean })[] {
+  const rows = database.all(`SELECT ca.value ->> '$.chainDer[0]' AS der,
+      ca.value ->> '$.status' AS status
     FROM (SELECT CAST(data AS TEXT) AS text FROM ca_journals),
       json_each(iif(json_valid(text), text, '{}'), '$.x509') AS ca`);
   return rows.map((row) => {
     const der = Buffer.from(String(row['der']), 'base64');
     const { subjectDer, issuerDer } = parseCertificate(der);
-    return { ...x509AuthorityOf(der), isRoot: Buffer.compare(subjectDer, issuerDer) === 0 };
+    const isRoot = Buffer.compare(subjectDer, issuerDer) === 0;
+    return { ...x509AuthorityOf(der), isRoot, isOld: row['status'] === 'old' };
   });
 }
 
@@ -54,9 +56,17 @@ export function readKeyExpiries(
       ?.expiresAtMs ?? 0;
 }
 
-/** Returns when the last CA in a database file expires, or undefined if it has none. */
-export function findCaExpiryMs(path: string): number | undefined {
-  const expiries = readDatabase(path, readJournalCas).map(({ expiresAtMs }) => expiresAtMs);
+/**
+ * Returns when the last active or prepared CA in a database file expires, or undefined if it has
+ * none. A replaced or revoked CA does not count, although it may expire years later.
+ */
+export function findCaExpiryMs(path: string, trustDomain: TrustDomain): number | undefined {
+  const expiries = readDatabase(path, (database) => {
+    const trustedUntilMs = readKeyExpiries(database, trustDomain);
+    return readJournalCas(database)
+      .filter(({ isOld, publicKeyDer }) => !isOld && trustedUntilMs(publicKeyDer) > 0)
+      .map(({ expiresAtMs }) => expiresAtMs);
+  });
   return expiries.length === 0 ? undefined : Math.max(...expiries);
 }
 

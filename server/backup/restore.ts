@@ -65,7 +65,7 @@ export function previewRestore(
   const { trustDomain, databasePath } = places;
   checkClock(check(trustDomain, input), clock);
   const backup = join(input, databaseName);
-  const caExpiryMs = findCaExpiryMs(backup);
+  const caExpiryMs = findCaExpiryMs(backup, trustDomain);
   if (databasePath === undefined) return { caExpiryMs, undone: undefined };
   // An interrupted restore has put the database aside, and its own copy has what it carried over.
   const present = existsSync(databasePath) ? databasePath : restoringPathOf(databasePath);

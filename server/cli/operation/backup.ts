@@ -41,7 +41,7 @@ export function backupCommand(version: string): Command {
         return backUp(config, flags.secret, { places, output, version, clock, env: io.env });
       });
       io.stdout.write(`Backed up ${contentText(entries, agents)} to ${output}\n`);
-      const caExpiryMs = findCaExpiryMs(join(output, databaseName));
+      const caExpiryMs = findCaExpiryMs(join(output, databaseName), config.trustDomain);
       if (caExpiryMs !== undefined)
         io.stderr.write(`Its CA is valid until ${new Date(caExpiryMs).toISOString()}.\n`);
       io.stderr.write('Keep it as safe as the server: it holds private keys.\n');
