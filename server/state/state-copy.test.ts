@@ -284,6 +284,19 @@ test('a server with the role of 0.5 uses only the mirror, and adds the primary o
   assert.equal(api.dataOf(primary)['state'], api.dataOf(mirror)['state']);
 });
 
+test('a server that started empty without access to the primary gives way to it once it has access', async (t) => {
+  const { api, start, run, kept } = cluster(t);
+  await run(undefined, 'a');
+  api.create(mirror);
+  api.forbidden.add(primary);
+  const server = await start();
+  for (const name of ['x', 'y']) await block(server.store, name);
+  api.forbidden.clear();
+  await server.writer.refresh();
+  assert.equal(server.replaced.length, 1);
+  assert.deepEqual([(await run(undefined)).all, kept()], ['a', [['x', 'y']]]);
+});
+
 test('a server that changes nothing before it ends leaves the state as it found it', async (t) => {
   const { api, start, run } = cluster(t);
   await run(undefined, 'a');
