@@ -1,5 +1,5 @@
+import { Groups } from '../common/collections/groups.ts';
 import { collections, type Kind } from '../server/cluster/kinds.ts';
-import { Groups } from '../server/cluster/groups.ts';
 import { meshPod, meshService } from '../testkit/mesh/mesh-world.ts';
 import { nameLabel } from '../testkit/mesh/random-policy.ts';
 import { objectOf, putAll, type TestObject } from '../testkit/server/registrar.ts';

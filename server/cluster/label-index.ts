@@ -1,6 +1,6 @@
+import { Groups } from '../../common/collections/groups.ts';
 import type { Labels } from '../../common/kube/kube-object.ts';
 import { matchesRequirements, type LabelRequirement } from '../../common/kube/label-selector.ts';
-import { Groups } from './groups.ts';
 
 /** Finds the items that a label selector matches, without looking at the others. */
 export class LabelIndex<T extends { readonly labels: Labels }> {

@@ -1,11 +1,11 @@
 // This folder models a cluster's namespaces, pods and Services, and derives the mesh destination table from them. It does no
 // I/O, and a change recomputes only the rows that it affects.
 import { isDeepStrictEqual } from 'node:util';
+import { Groups } from '../../../common/collections/groups.ts';
 import type { KubeObject, Labels } from '../../../common/kube/kube-object.ts';
 import { matchesRequirements, type LabelRequirement } from '../../../common/kube/label-selector.ts';
 import { findOldNode } from '../../../mesh/webhook/old-nodes.ts';
 import type { Kind } from '../../cluster/kinds.ts';
-import { Groups } from '../../cluster/groups.ts';
 import { findRarestLabels } from '../../cluster/label-index.ts';
 import { EndedPods } from './ended-pods.ts';
 import {

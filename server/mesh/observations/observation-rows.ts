@@ -1,4 +1,4 @@
-import { Groups } from '../../cluster/groups.ts';
+import { Groups } from '../../../common/collections/groups.ts';
 import type { SharedEnds } from '../report/shared-ends.ts';
 import {
   keyOf,

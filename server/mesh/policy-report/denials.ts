@@ -1,5 +1,5 @@
+import { Groups } from '../../../common/collections/groups.ts';
 import type { Counter } from '../../../common/telemetry/metrics.ts';
-import { Groups } from '../../cluster/groups.ts';
 import type { Pod } from '../model/facts.ts';
 import type { Report } from '../report/connection-log.ts';
 import type { Notice } from '../report/pod-events.ts';

@@ -1,4 +1,4 @@
-import { Groups } from '../../cluster/groups.ts';
+import { Groups } from '../../../common/collections/groups.ts';
 import { stableName } from '../observations/fact.ts';
 import { presentName } from '../observations/present-name.ts';
 import type { ReportInput } from '../report/report-input.ts';

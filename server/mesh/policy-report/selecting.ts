@@ -1,6 +1,6 @@
+import { Groups } from '../../../common/collections/groups.ts';
 import type { Labels } from '../../../common/kube/kube-object.ts';
 import { selectPolicies, type ResolvedPolicy } from '../../../mesh/policy/decision.ts';
-import { Groups } from '../../cluster/groups.ts';
 import { findRarestLabels, requiredLabels } from '../../cluster/label-index.ts';
 
 /**

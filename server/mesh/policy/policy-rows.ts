@@ -1,7 +1,7 @@
+import { Groups } from '../../../common/collections/groups.ts';
 import { clusterPolicyKey, policyKey, type Row } from '../../../mesh/destinations/table.ts';
 import { referencesOf, type CompactPolicy } from '../../../mesh/policy/compact-policy.ts';
 import { hasRequestRules } from '../../../mesh/policy/decision.ts';
-import { Groups } from '../../cluster/groups.ts';
 import type { Policy } from './resolve-policy.ts';
 import { findAuditGap } from './size-limit.ts';
 

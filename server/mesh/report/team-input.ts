@@ -10,8 +10,8 @@
  * - Private: the policies of other namespaces, their calls with third parties, and their other
  *   workloads.
  */
+import { Groups } from '../../../common/collections/groups.ts';
 import { isOutbound } from '../../../mesh/connections/connection-total.ts';
-import { Groups } from '../../cluster/groups.ts';
 import type { Pod, Service } from '../model/facts.ts';
 import type { ReportObjects } from '../model/mesh-objects.ts';
 import { findPlainCause, mayGetTraffic, type Route } from '../model/routes.ts';

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
+import { Groups } from '../../../common/collections/groups.ts';
 import type { KubeObject, Labels } from '../../../common/kube/kube-object.ts';
 import { matchesLabels } from '../../../common/kube/label-selector.ts';
 import type { Kind, ResourceKind } from '../../cluster/kinds.ts';
 import type { ClusterSettings } from '../registrar-config.ts';
-import { Groups } from '../../cluster/groups.ts';
 import { membersReadBy, readPod, defaultMembers, type Pod } from './pod.ts';
 import { findClassMismatch, readResource, type PodRule, type Resource } from './resource.ts';
 

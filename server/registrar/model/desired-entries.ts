@@ -1,4 +1,4 @@
-import { Groups } from '../../cluster/groups.ts';
+import { Groups } from '../../../common/collections/groups.ts';
 import { byRank, type ValidResult, type DesiredEntryResult } from './desired-entry.ts';
 
 /** All desired-entry results of a cluster, indexed by subject, source and entry key. */

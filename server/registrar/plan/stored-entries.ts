@@ -1,6 +1,6 @@
+import { Groups } from '../../../common/collections/groups.ts';
 import type { RegistrationEntry } from '../../../common/spiffe/registration-entry.ts';
 import type { EntryIndex } from '../../cache/entry-index.ts';
-import { Groups } from '../../cluster/groups.ts';
 import { keyOfEntry } from '../model/desired-entry.ts';
 
 /** All stored entries, whoever created them, indexed by SPIFFE ID, parent ID and selectors. */
