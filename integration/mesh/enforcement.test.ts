@@ -164,7 +164,9 @@ suite('an enforced policy on a kubeadm-like cluster', { skip, timeout: 1_200_000
         kubectl -n shop create rolebinding ${role} --role ${role} --serviceaccount shop:web`);
       await eventually('the role applies', async () => when(shown.test(await attempt())));
     }
-    const [rules] = readPage('docs/debug-a-sidecar.md').commandsOf('See the redirect rules and the packets');
+    const [rules] = readPage('docs/debug-a-sidecar.md').commandsOf(
+      'See the redirect rules and the packets',
+    );
     const { nsexec } = sigil.cluster.nodes[1]!;
     await runCliOrFail([nsexec, 'bash', '-euc', `POD=${pod}\n${rules}`]);
   });

@@ -735,6 +735,10 @@ export namespace sigil {
          * The stored observations that the server holds in memory.
          */
         observed_rows: number;
+        /**
+         * Describes each limit on stored observations that is nearly or fully used.
+         */
+        quota_warnings: string[];
         static encode(message: Init<CheckClusterResponse>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): CheckClusterResponse;
       }

@@ -5123,6 +5123,7 @@ export const sigil = $root.sigil = (() => {
                 const CheckClusterResponse = function (properties) {
                     this.connected_nodes = [];
                     this.findings = [];
+                    this.quota_warnings = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -5132,6 +5133,7 @@ export const sigil = $root.sigil = (() => {
                 CheckClusterResponse.prototype.connected_nodes = $util.emptyArray;
                 CheckClusterResponse.prototype.findings = $util.emptyArray;
                 CheckClusterResponse.prototype.observed_rows = 0;
+                CheckClusterResponse.prototype.quota_warnings = $util.emptyArray;
 
                 CheckClusterResponse.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -5148,6 +5150,9 @@ export const sigil = $root.sigil = (() => {
                             $root.sigil.server.v1.NamespaceFinding.encode(message.findings[i], writer.uint32(18).fork(), _depth + 1).ldelim();
                     if (message.observed_rows != null && $Object.hasOwnProperty.call(message, "observed_rows") && message.observed_rows !== 0)
                         writer.uint32(24).uint32(message.observed_rows);
+                    if (message.quota_warnings != null && message.quota_warnings.length)
+                        for (let i = 0; i < message.quota_warnings.length; ++i)
+                            writer.uint32(34).string(message.quota_warnings[i]);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -5204,6 +5209,14 @@ export const sigil = $root.sigil = (() => {
                                     message.observed_rows = value;
                                 else
                                     delete message.observed_rows;
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.quota_warnings && message.quota_warnings.length))
+                                    message.quota_warnings = [];
+                                message.quota_warnings.push(reader.stringVerify());
                                 continue;
                             }
                         }

@@ -86,7 +86,11 @@ const guardsByQuestion: Readonly<Record<string, readonly GuardGroup[]>> = {
       tests: ['server/api/mesh/namespace-answers.test.ts'],
     },
     {
-      files: ['server/console/review-viewer.ts', 'server/console/web/login/authenticator.ts', 'server/console/web/login/sessions.ts'],
+      files: [
+        'server/console/review-viewer.ts',
+        'server/console/web/login/authenticator.ts',
+        'server/console/web/login/sessions.ts',
+      ],
       tests: ['server/console/web/login/authenticator.test.ts', 'server/console/console.test.ts'],
     },
     {
@@ -96,7 +100,11 @@ const guardsByQuestion: Readonly<Record<string, readonly GuardGroup[]>> = {
   ],
   'which state or root is kept': [
     {
-      files: ['server/state/choose-copy.ts', 'server/state/secret-pair.ts', 'server/state/state-copy.ts'],
+      files: [
+        'server/state/choose-copy.ts',
+        'server/state/secret-pair.ts',
+        'server/state/state-copy.ts',
+      ],
       tests: ['server/state/state-copy.test.ts'],
     },
     {

@@ -123,7 +123,12 @@ for (const size of [3, 30]) {
     assert.deepEqual(await computedAfter(() => select('app1')), ['app0', 'app1', 'extra']);
     mesh.watches.set('uid-n1', new AbortController());
     const accept = (digest: string) => {
-      const state = { pod: 'n0/app0-1', envoy_version: '', accepted_policies: digest, rejection: '' };
+      const state = {
+        pod: 'n0/app0-1',
+        envoy_version: '',
+        accepted_policies: digest,
+        rejection: '',
+      };
       mesh.sidecars.record('uid-n1', { sidecars: [state], is_table_stale: false });
     };
     await computedAfter(() => accept('old'));

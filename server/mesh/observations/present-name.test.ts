@@ -2,7 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { querySpecSchema } from '../../../mesh/query/mesh-query.ts';
-import { deploymentPod, policyFile, withReportingShop } from '../../../testkit/mesh/mesh-reports.ts';
+import {
+  deploymentPod,
+  policyFile,
+  withReportingShop,
+} from '../../../testkit/mesh/mesh-reports.ts';
 import { meshNamespace, meshPod, meshPolicy } from '../../../testkit/mesh/mesh-world.ts';
 import { callFact, runFacts, storeFacts } from '../../../testkit/mesh/stored-facts.ts';
 import { objectOf } from '../../../testkit/server/registrar.ts';

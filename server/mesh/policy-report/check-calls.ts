@@ -74,7 +74,9 @@ export function* checkCalls(
     const targets = yield* targetsOf(mesh, workload, before, change);
     for (const call of workload.calls) {
       yield;
-      const atPods = targets.flatMap((target) => checkCall(mesh, target, call, change.sinceMs) ?? []);
+      const atPods = targets.flatMap(
+        (target) => checkCall(mesh, target, call, change.sinceMs) ?? [],
+      );
       const onRoutes = switched.flatMap((route) => checkSwitch(mesh, route, call) ?? []);
       const finding = findMostSerious([...atPods, ...onRoutes]);
       if (finding !== undefined) addFinding(result, workload, call, finding);
@@ -90,7 +92,9 @@ export function callerName({ from }: Connection): string {
 
 function* switchedRoutesOf(mesh: JudgedMesh, { namespace, after }: Change): Steps<Route[]> {
   const services = mesh.objects.servicesByNamespace.of(namespace);
-  const routes = yield* mapSteps(services, (service) => mesh.builder.switchedRoutes(service, after));
+  const routes = yield* mapSteps(services, (service) =>
+    mesh.builder.switchedRoutes(service, after),
+  );
   return routes.flat();
 }
 

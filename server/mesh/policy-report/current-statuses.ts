@@ -62,7 +62,9 @@ export class CurrentStatuses {
 /** Returns the `policies` that `list` lacks, or has in another form. */
 function missingFrom(list: readonly Policy[], policies: readonly Policy[]): Policy[] {
   const byName = new Map(list.map((policy) => [policyName(policy, ''), policy]));
-  return policies.filter((policy) => !isDeepStrictEqual(policy, byName.get(policyName(policy, ''))));
+  return policies.filter(
+    (policy) => !isDeepStrictEqual(policy, byName.get(policyName(policy, ''))),
+  );
 }
 
 /** Following a change does not yield to the event loop, while computing all statuses does. */

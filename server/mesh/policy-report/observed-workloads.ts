@@ -41,7 +41,9 @@ export function* observedWorkloads(
       lastMs >= sinceMs,
   );
   const storedPodOf = ({ to }: Connection) => findStoredPod(mesh, stableName(to.workload));
-  const calls = yield* groupSteps(accepted, ({ to }) => presentName(mesh.observations, to.workload));
+  const calls = yield* groupSteps(accepted, ({ to }) =>
+    presentName(mesh.observations, to.workload),
+  );
   const meshed = [...mesh.objects.podsByNamespace.of(namespace)].filter(
     ({ sidecar }) => sidecar !== undefined,
   );

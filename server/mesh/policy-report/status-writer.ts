@@ -55,7 +55,8 @@ export class StatusWriter {
   async write(signal: AbortSignal): Promise<void> {
     const { objects, sidecars } = this.#mesh;
     const changed = sidecars.changedPods();
-    if (changed === 'all') for (const name of objects.namespaces.keys()) this.namespaceChanged(name);
+    if (changed === 'all')
+      for (const name of objects.namespaces.keys()) this.namespaceChanged(name);
     else for (const key of changed) this.podChanged(objects.pods.get(key));
     this.#queueChanges();
     this.#podsInTurn = 0;
