@@ -2,6 +2,11 @@
 export class Groups<T> {
   readonly #groups = new Map<string, Set<T>>();
 
+  /** The number of keys. */
+  get size(): number {
+    return this.#groups.size;
+  }
+
   of(key: string): ReadonlySet<T> {
     return this.#groups.get(key) ?? none;
   }

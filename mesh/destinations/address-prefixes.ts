@@ -5,7 +5,7 @@
 import { hostAndPort } from '../../common/text/host-port.ts';
 
 /** A sidecar tests each prefix for each connection. */
-const maxPrefixes = 64;
+export const maxPrefixes = 64;
 
 /** Returns the prefix that matches all ports of this address. */
 export function addressPrefix(address: string): string {

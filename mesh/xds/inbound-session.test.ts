@@ -5,9 +5,9 @@ import { FakeClock } from '../../testkit/fake-clock.ts';
 import { idOf } from '../../testkit/mesh/mesh.ts';
 import { blockedKey, namedOnlyKey, policyKey, Table } from '../destinations/table.ts';
 import { digestOfBlocks, digestOfPolicies } from '../policy/digest.ts';
-import { parseChainsVersion } from '../policy/grant-chains.ts';
 import type { DeltaSource } from './delta-stream.ts';
 import { InboundSession } from './inbound-session.ts';
+import { parseChainsVersion } from './versions.ts';
 
 const { DeltaDiscoveryRequest } = envoy.extract;
 

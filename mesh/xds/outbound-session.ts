@@ -1,43 +1,33 @@
 /**
  * Serves one sidecar's destinations, one Envoy cluster for each address and port.
  *
- * The filter `destinations` names the cluster of each call; see `mesh/sidecar/outbound-listener.ts`. A prefetched cluster
- * is sent before any call. Envoy fetches any other at the first call, and never asks twice for one name. So the name of a
- * fetched cluster ends with a generation, and such a cluster is freed only by starting a new generation.
+ * The filter `destinations` names the cluster of each call; see `mesh/sidecar/outbound-listener.ts`.
+ * A prefetched cluster is sent before any call. Envoy fetches any other at the first call; see
+ * `fetched-destinations.ts`.
  */
 import type { Clock } from '../../common/clock/clock.ts';
-import { bareHost } from '../../common/text/host-port.ts';
-import { addressPrefix, coveringPrefixes } from '../destinations/address-prefixes.ts';
 import type { Directory } from '../destinations/directory.ts';
-import { podKey, type TableAge } from '../destinations/table.ts';
+import type { TableAge } from '../destinations/table.ts';
 import { destinationsFilter, podNetworksFilter } from '../sidecar/outbound-listener.ts';
 import { sidecar } from '../sidecar/sidecar.ts';
 import type { TlsIdentity } from '../sidecar/tls.ts';
 import { BlockedServers } from './blocked-servers.ts';
+import { findTarget, type Target } from './cluster-name.ts';
 import { maxResources, type DeltaSource } from './delta-stream.ts';
 import { clusterResource } from './destination-cluster.ts';
+import { FetchedDestinations } from './fetched-destinations.ts';
 import { Pools } from './pools.ts';
 import { filterResource, typeUrls, versionOf, type Resource } from './resources.ts';
-
-interface Target {
-  readonly address: string;
-  readonly port: number;
-  readonly generation: number | undefined;
-}
+import { destinationsVersion, parseDestinationsVersion } from './versions.ts';
 
 /** A permissive sidecar calls unknown pods in plaintext once the agent has been down for this long. */
 const podNetworksTtlSeconds = 15;
 /** A cluster outlives the filter that names it by this time, because the two arrive on different streams. */
 export const lingerMs = 10_000;
-/** A new generation starts when this many fetched clusters, and at least half of all, are surplus; see `#countSurplus`. */
-export const maxSurplusClusters = 128;
-const usualPortsPerAddress = 8;
 export const minGenerationMs = 60_000;
 /** How long after the loss of the server a strict sidecar holds calls to unknown addresses. A sidecar before 0.4 gives up a call after 15 s. */
 export const holdUnknownMs = 14_500;
 const holdRecheckMs = 250;
-/** The most prefixes that are taken from the version that a sidecar holds. */
-const maxInherited = 1_024;
 
 export class OutboundSession {
   readonly pools: Pools;
@@ -47,13 +37,10 @@ export class OutboundSession {
   readonly #clock: Clock;
   readonly #tableAgeMs: TableAge;
   readonly #wake: () => void;
-  /** By cluster name; undefined until the sidecar has opened its stream for them. */
-  #fetched: Map<string, Target> | undefined;
-  /** By address: a port at which the sidecar has called it. Unlike `#fetched`, this outlasts a generation. */
-  readonly #called = new Map<string, Target>();
+  readonly #fetched: FetchedDestinations;
+  /** False until the sidecar has opened its stream for fetched clusters. */
+  #hasSubscribed = false;
   #prefetched: readonly Target[] = [];
-  #fetchedKeys = new Set<string>();
-  #generation = 0;
   #generationStartMs: number;
 
   constructor(
@@ -68,22 +55,31 @@ export class OutboundSession {
     this.#tableAgeMs = tableAgeMs;
     this.#wake = wake;
     this.#blocks = new BlockedServers(directory, namespace, tableAgeMs);
+    this.#fetched = new FetchedDestinations((target) => this.#findPeers(target), this.#blocks);
     this.pools = new Pools(() => directory.planFor(namespace).pooled, wake);
     this.#generationStartMs = clock.monotonic();
   }
 
-  /** Returns true if the sidecar has fetched the pod address under this key of the table. */
-  hasFetched(key: string): boolean {
-    return this.#fetchedKeys.has(key);
+  /** Why the sidecar gets no further destination; undefined if it does. */
+  get refusal(): string | undefined {
+    return this.#fetched.isFull
+      ? `a sidecar may hold at most ${maxResources} destinations; spread its calls over more pods`
+      : undefined;
+  }
+
+  /** Notes that the table has changed for these addresses. */
+  invalidate(addresses: readonly string[]): void {
+    for (const address of addresses) if (this.#fetched.invalidate(address)) this.#wake();
+  }
+
+  invalidateAll(): void {
+    this.#fetched.invalidateAll();
+    this.#wake();
   }
 
   /** Returns the blocked SPIFFE IDs at each address to which the sidecar may have a connection. */
   findBlocked(): ReadonlyMap<string, readonly string[]> {
-    return this.#blocks.byAddress(
-      this.#prefetched,
-      this.#fetched?.values() ?? [],
-      this.#called.values(),
-    );
+    return this.#blocks.byAddress(this.#prefetched, this.#fetched.blockCandidates());
   }
 
   prefetchedClusters(own: TlsIdentity): DeltaSource {
@@ -102,84 +98,76 @@ export class OutboundSession {
           if (nowMs - sinceMs < lingerMs) names.add(name);
           else removedAtMs.delete(name);
         }
-        const targets = [...names].map((name) => [name, parseClusterName(name)] as const);
-        this.#prefetched = targets.flatMap(([, target]) => target ?? []);
-        const blockRecheckMs = this.#blocks.update(held);
+        this.#setPrefetched([...names].flatMap((name) => findTarget(name) ?? []));
+        this.#refresh(held.values());
         return {
-          resources: this.#clusters(targets, own),
-          recheckMs: blockRecheckMs ?? (removedAtMs.size > 0 ? lingerMs : undefined),
+          resources: this.#clusters(this.#prefetched, own),
+          recheckMs: this.#blocks.recheckMs ?? (removedAtMs.size > 0 ? lingerMs : undefined),
         };
       },
     };
   }
 
   fetchedClusters(own: TlsIdentity): DeltaSource {
-    const fetched = (this.#fetched = new Map<string, Target>());
+    const fetched = this.#fetched;
+    fetched.restart();
+    this.#hasSubscribed = true;
+    let isFirstAnswer = true;
+    /** The names that are not answered yet; see `#mustHold`. */
+    let waiting: string[] = [];
     return {
       typeUrl: typeUrls.cluster,
       onRequest: ({ resource_names_subscribe: names }) => {
-        const targets = names.flatMap((name) => {
-          const target = parseClusterName(name);
-          // A name without a generation is served by `prefetchedClusters`.
-          return target?.generation === undefined
-            ? []
-            : [{ ...target, generation: target.generation, name }];
-        });
-        for (const { generation } of targets)
-          this.#generation = Math.max(this.#generation, generation);
-        // A sidecar that reconnects names every cluster that it ever had.
-        for (const target of targets) {
-          if (this.#findPeers(target)) this.#called.set(target.address, target);
-          if (target.generation >= this.#generation - 1 && fetched.size < maxResources)
-            fetched.set(target.name, target);
-        }
+        fetched.subscribe(names);
         if (names.length > 0) this.#wake();
       },
       desired: (held) => {
+        // Later, the sidecar holds only what this stream has sent or confirmed.
+        const inherited = isFirstAnswer ? held : new Map<string, string>();
+        isFirstAnswer = false;
+        this.#refresh(inherited.values());
         const isLingering = this.#clock.monotonic() - this.#generationStartMs < lingerMs;
-        let recheckMs = this.#blocks.update(held);
-        for (const [name, { generation }] of fetched) {
-          if (generation === this.#generation) continue;
-          if (isLingering) recheckMs ??= lingerMs;
-          else fetched.delete(name);
+        if (!isLingering) fetched.freeOlderGenerations();
+
+        const names = new Set([...fetched.takeChangedNames(), ...waiting, ...inherited.keys()]);
+        const answered: Target[] = [];
+        waiting = [];
+        for (const name of names) {
+          const target = fetched.find(name);
+          if (target === undefined) continue;
+          if (!held.has(name) && this.#mustHold(target, own)) waiting.push(name);
+          else answered.push(target);
         }
-        this.#fetchedKeys = new Set(fetched.values().map(({ address }) => podKey(address)));
-        const answered = [...fetched].filter(
-          ([name, target]) => held.has(name) || !this.#mustHold(target, own),
-        );
-        if (answered.length < fetched.size) recheckMs = holdRecheckMs;
-        return { resources: this.#clusters(answered, own), recheckMs };
+
+        let { recheckMs } = this.#blocks;
+        if (fetched.hasOlderGenerations) recheckMs ??= lingerMs;
+        if (waiting.length > 0) recheckMs = holdRecheckMs;
+        return { names, resources: this.#clusters(answered, own), recheckMs };
       },
     };
   }
 
-  /** Serves the filter that names the cluster of each call. Its version holds the generation and the known pods, for a restarted agent. */
+  /** Serves the filter that names the cluster of each call. */
   destinationsFilter(): DeltaSource {
     const name = sidecar.filters.destinations;
+    const fetched = this.#fetched;
     return {
       typeUrl: typeUrls.filter,
       desired: (held) => {
-        const [generation = '', ...inherited] =
-          held.get(name)?.split(' ', maxInherited).slice(1) ?? [];
-        this.#generation = Math.max(this.#generation, Number(generation) || 0);
-        const current = [...(this.#fetched?.values() ?? [])].filter(
-          (one) => one.generation === this.#generation,
-        );
-        const isDue =
-          this.#countSurplus(current) >= Math.max(maxSurplusClusters, current.length / 2);
+        const inherited = parseDestinationsVersion(held.get(name));
+        fetched.advanceTo(inherited.generation);
+        this.#refresh([]);
+        const isDue = fetched.isGenerationDue;
         if (isDue) this.#startGeneration();
-        for (const target of current)
-          if (this.#findPeers(target)) this.#called.set(target.address, target);
-        for (const [address, target] of this.#called)
-          if (!this.#findPeers(target)) this.#called.delete(address);
+        const { generation } = fetched;
         // These stay mTLS when the filter of pod networks expires.
-        const knownPods = this.#fetched
-          ? coveringPrefixes(this.#called.keys().map(addressPrefix))
-          : inherited.filter((prefix) => /^\[?[\da-f.:\]]{1,48}$/.test(prefix));
+        const calledPrefixes = this.#hasSubscribed
+          ? fetched.called.prefixes
+          : inherited.calledPrefixes;
         const { prefetched, onDemand } = this.#directory.planFor(this.#namespace);
-        const prefixes = [...new Set([...onDemand, ...knownPods])];
-        const filter = destinationsFilter(prefetched, prefixes, this.#generation);
-        const version = [versionOf(filter), this.#generation, ...knownPods].join(' ');
+        const prefixes = [...new Set([...onDemand, ...calledPrefixes])];
+        const filter = destinationsFilter(prefetched, prefixes, generation);
+        const version = destinationsVersion(versionOf(filter), { generation, calledPrefixes });
         return {
           resources: new Map([[name, filterResource(name, filter, version)]]),
           recheckMs: isDue ? minGenerationMs : undefined,
@@ -217,29 +205,32 @@ export class OutboundSession {
     return !this.#findPeers(target) && !this.#directory.hasPod(target.address);
   }
 
-  /** Counts the plaintext clusters, which include those of deleted pods, and those of a port scan. */
-  #countSurplus(targets: readonly Target[]): number {
-    const mtls = targets.filter((target) => this.#findPeers(target));
-    const addresses = new Set(mtls.map(({ address }) => address));
-    return targets.length - Math.min(mtls.length, addresses.size * usualPortsPerAddress);
+  /** Brings the blocks and the fetched destinations up to date. Each stream does this first. */
+  #refresh(heldVersions: Iterable<string>): void {
+    if (this.#blocks.update(heldVersions)) this.invalidateAll();
+    this.#fetched.refresh();
+  }
+
+  /** A block at one port of an address also changes the fetched clusters of its other ports. */
+  #setPrefetched(targets: readonly Target[]): void {
+    const before = new Set(this.#blocks.byAddress(this.#prefetched).keys());
+    this.#prefetched = targets;
+    this.invalidate([...before.symmetricDifference(this.#blocks.byAddress(targets))]);
   }
 
   #startGeneration(): void {
     const nowMs = this.#clock.monotonic();
     if (nowMs - this.#generationStartMs < minGenerationMs) return;
-    this.#generation++;
+    this.#fetched.advanceTo(this.#fetched.generation + 1);
     this.#generationStartMs = nowMs;
     this.#wake();
   }
 
-  #clusters(
-    targets: Iterable<readonly [string, Target | undefined]>,
-    own: TlsIdentity,
-  ): Map<string, Resource> {
+  #clusters(targets: readonly Target[], own: TlsIdentity): Map<string, Resource> {
     const blocked = this.findBlocked();
     const clusters = new Map<string, Resource>();
-    for (const [name, target] of targets) {
-      if (!target) continue;
+    for (const target of targets) {
+      const { name } = target;
       const alpn = this.#directory.alpnOf(target.address, target.port);
       clusters.set(
         name,
@@ -252,15 +243,4 @@ export class OutboundSession {
   #findPeers({ address, port }: Target): readonly string[] | undefined {
     return this.#directory.findPeers(this.#namespace, address, port);
   }
-}
-
-function parseClusterName(name: string): Target | undefined {
-  const [, host, port, generation] =
-    /^([\d.]{7,15}|\[[\da-f:.]{2,45}\]):(\d{1,5})(?:\/(\d{1,9})|\/pool)?$/.exec(name) ?? [];
-  if (host === undefined) return undefined;
-  return {
-    address: bareHost(host),
-    port: Number(port),
-    generation: generation === undefined ? undefined : Number(generation),
-  };
 }

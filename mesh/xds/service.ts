@@ -2,7 +2,7 @@
  * Serves the APIs that a sidecar uses apart from SDS: incremental discovery of listeners, clusters and filters, and its
  * access log. Nothing is served before the agent has the whole mesh destination table.
  */
-import { SpiffeError } from '../../common/errors/spiffe-error.ts';
+import { asError, hasCode, SpiffeError } from '../../common/errors/spiffe-error.ts';
 import type { Labels } from '../../common/kube/kube-object.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import type { Call, ServedMethod } from '../../common/rpc/contract.ts';
@@ -18,6 +18,7 @@ import type { ConnectionTotal } from '../connections/connection-total.ts';
 import { sidecar } from '../sidecar/sidecar.ts';
 import { readAccessLog, clientAddressOf } from './access-log.ts';
 import { printableRejection } from './delivery.ts';
+import { deltaRequestCodec } from './delta-request.ts';
 import {
   serveDelta,
   type DeltaRequest,
@@ -27,7 +28,7 @@ import {
 import type { InboundDeps, PolicyTarget } from './inbound-session.ts';
 import { legacyDirectChain } from './legacy/direct-chain.ts';
 import { serveLegacyListeners } from './legacy/listener-delta.ts';
-import { namespaceOf, Sessions, type Session } from './session.ts';
+import { clusterKinds, namespaceOf, Sessions, type Session } from './session.ts';
 import {
   isLegacySidecar,
   readEnvoyVersion,
@@ -66,14 +67,16 @@ export function createSidecarServices(
   deps: SidecarDeps,
   sessions = new Sessions(deps),
 ): readonly ServedMethod[] {
-  const serve = (route: Route) => (stream: DeltaStream) =>
-    serveDiscovery(stream, route, sessions, deps);
+  const serve = (method: typeof deltaClusters, route: Route) =>
+    serveStream({ ...method, request: deltaRequestCodec }, (stream) =>
+      serveDiscovery(stream, route, sessions, deps),
+    );
   const isInPodNetwork = (address: string) => sessions.directory.isInPodNetwork(address);
   return [
-    serveStream(deltaListeners, serve(routeListeners)),
-    serveStream(deltaClusters, serve(routeClusters)),
-    serveStream(deltaAggregated, serve(routeChain)),
-    serveStream(deltaExtensionConfigs, serve(routeFilter)),
+    serve(deltaListeners, routeListeners),
+    serve(deltaClusters, routeClusters),
+    serve(deltaAggregated, routeChain),
+    serve(deltaExtensionConfigs, routeFilter),
     serveStream(streamAccessLogs, async (stream) => {
       const { key: pod } = await deps.podOf(stream);
       let name: string | undefined;
@@ -126,11 +129,11 @@ function routeClusters({ node, resource_names_subscribe: names }: DeltaRequest):
   const own = readTlsIdentity(node);
   return names.every((name) => name === '*')
     ? {
-        kind: 'prefetched',
+        kind: clusterKinds.prefetched,
         source: (session) =>
           withSignals(session.outbound.prefetchedClusters(own), readSignals(node), session),
       }
-    : { kind: 'fetched', source: ({ outbound }) => outbound.fetchedClusters(own) };
+    : { kind: clusterKinds.fetched, source: ({ outbound }) => outbound.fetchedClusters(own) };
 }
 
 function routeChain(): ReturnType<Route> {
@@ -179,11 +182,18 @@ async function serveDiscovery(
   const ending = new AbortController();
   const signal = AbortSignal.any([stream.signal, ending.signal]);
   const requests = stream.messages[Symbol.asyncIterator]();
-  const next = await requests.next();
-  if (next.done === true) return;
-  const first = next.value;
-  const envoyVersion = readEnvoyVersion(first.node);
-  const { kind, source: createSource } = route(first, pod, deps);
+  const open = async () => {
+    const next = await requests.next();
+    if (next.done === true) return undefined;
+    const first = next.value;
+    return { first, envoyVersion: readEnvoyVersion(first.node), ...route(first, pod, deps) };
+  };
+  const opened = await open().catch((error: unknown) => {
+    noteRefusal(pod, error, sessions, log);
+    throw error;
+  });
+  if (opened === undefined) return;
+  const { first, envoyVersion, kind, source: createSource } = opened;
 
   const readRequests = async (source?: DeltaSource) => {
     let refusals = 0;
@@ -224,6 +234,15 @@ async function serveDiscovery(
   });
 }
 
+/** Logs and reports an error at the start of a stream, if Envoy would get it again at each retry. */
+function noteRefusal(pod: SidecarPod, error: unknown, { refusals }: Sessions, log: Logger): void {
+  if (!refusalCodes.some((code) => hasCode(error, code))) return;
+  const reason = printableRejection(asError(error).message);
+  if (refusals.find(pod.key) === undefined)
+    log.warn("Refused a sidecar's request for configuration", { pod: pod.key, reason });
+  refusals.add(pod.key, reason);
+}
+
 function policyTargetOf({ node }: DeltaRequest, pod: SidecarPod, deps: SidecarDeps): PolicyTarget {
   const traits = readInboundTraits(node);
   const ownDomain = traits.isFederated ? deps.trustDomain : undefined;
@@ -233,3 +252,5 @@ function policyTargetOf({ node }: DeltaRequest, pod: SidecarPod, deps: SidecarDe
 /** Longer than a method and the longest path prefix of a rule. */
 const maxRequestLength = 1_100;
 const maxLoggedRefusals = 5;
+/** Not NOT_FOUND: a newer sidecar may ask for an optional filter that this agent lacks. */
+const refusalCodes = ['INVALID_ARGUMENT', 'FAILED_PRECONDITION', 'RESOURCE_EXHAUSTED'] as const;

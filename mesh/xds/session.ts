@@ -1,9 +1,11 @@
 import { Alarm } from '../../common/clock/alarm.ts';
 import { SpiffeError } from '../../common/errors/spiffe-error.ts';
 import { Directory } from '../destinations/directory.ts';
-import { policyKey } from '../destinations/table.ts';
+import { podKey, policyKey } from '../destinations/table.ts';
+import { sidecar } from '../sidecar/sidecar.ts';
 import { InboundSession, type InboundDeps } from './inbound-session.ts';
 import { OutboundSession } from './outbound-session.ts';
+import { Refusals } from './refusals.ts';
 import type { SidecarState } from './sidecar-report.ts';
 
 /** The state that the streams of one sidecar share. All of it can be rebuilt from what Envoy reports when it reconnects. */
@@ -17,6 +19,14 @@ export interface Session {
   wake(): void;
 }
 
+/** The kinds of the two streams of clusters. The stream of a filter has the filter's name. */
+export const clusterKinds = { prefetched: 'prefetched', fetched: 'fetched' };
+const outboundKinds = [
+  ...Object.values(clusterKinds),
+  sidecar.filters.destinations,
+  sidecar.filters.pooled,
+];
+
 interface Stream {
   readonly alarm: Alarm;
   readonly ending: AbortController;
@@ -26,18 +36,20 @@ interface Stream {
 export class Sessions {
   readonly #deps: InboundDeps;
   readonly directory: Directory;
+  readonly refusals: Refusals;
   readonly #pods = new Map<string, Session>();
 
   constructor(deps: InboundDeps) {
     this.#deps = deps;
+    this.refusals = new Refusals(deps.clock, deps.onStateChange);
     this.directory = new Directory(deps.table, (keys, concernsAll) => {
+      const addresses = keys
+        .filter((key) => key.startsWith(podKey('')))
+        .map((key) => key.slice(podKey('').length));
       for (const [pod, session] of this.#pods) {
-        const ownPolicies = policyKey(namespaceOf(pod));
-        if (
-          concernsAll ||
-          keys.some((key) => key === ownPolicies || session.outbound.hasFetched(key))
-        )
-          session.wake();
+        if (concernsAll) session.outbound.invalidateAll();
+        else session.outbound.invalidate(addresses);
+        if (concernsAll || keys.includes(policyKey(namespaceOf(pod)))) session.wake();
       }
     });
   }
@@ -47,12 +59,18 @@ export class Sessions {
   }
 
   states(): SidecarState[] {
-    return [...this.#pods].map(([pod, { envoyVersion, inbound }]) => ({
-      pod,
-      envoy_version: envoyVersion,
-      accepted_policies: inbound.acceptedPolicies,
-      rejection: inbound.rejection,
-    }));
+    const pods = new Set([...this.#pods.keys(), ...this.refusals.pods()]);
+    return [...pods].map((pod) => {
+      const session = this.#pods.get(pod);
+      const refusal = this.refusals.find(pod) ?? session?.outbound.refusal;
+      return {
+        pod,
+        envoy_version: session?.envoyVersion ?? '',
+        accepted_policies: session?.inbound.acceptedPolicies ?? '',
+        rejection: session?.inbound.rejection ?? '',
+        ...(refusal !== undefined && { refusal }),
+      };
+    });
   }
 
   /** Runs `serve` as the pod's stream of this kind. A stream costs memory, so `ending` aborts when a newer one arrives. */
@@ -87,12 +105,16 @@ export class Sessions {
     const wake = () => {
       for (const { alarm } of streams.values()) alarm.ring();
     };
+    // A new destination must not recompute the grants, of which a pod can have thousands.
+    const wakeOutbound = () => {
+      for (const kind of outboundKinds) streams.get(kind)?.alarm.ring();
+    };
     return {
       streams,
       wake,
       envoyVersion: '',
       inbound: new InboundSession(namespace, this.#deps, wake),
-      outbound: new OutboundSession(namespace, this.directory, this.#deps, wake),
+      outbound: new OutboundSession(namespace, this.directory, this.#deps, wakeOutbound),
     };
   }
 }

@@ -327,6 +327,10 @@ export namespace sigil {
          * Why Envoy rejected its last inbound configuration; empty if it did not.
          */
         rejection: string;
+        /**
+         * Why the agent refuses requests of the sidecar; empty if it does not.
+         */
+        refusal: string;
         static encode(message: Init<SidecarState>, writer?: Writer): Writer;
         static decode(bytes: Uint8Array, length?: number): SidecarState;
       }

@@ -2219,6 +2219,7 @@ export const sigil = $root.sigil = (() => {
                 SidecarState.prototype.envoy_version = "";
                 SidecarState.prototype.accepted_policies = "";
                 SidecarState.prototype.rejection = "";
+                SidecarState.prototype.refusal = "";
 
                 SidecarState.encode = function (message, writer, _depth) {
                     if (!writer)
@@ -2235,6 +2236,8 @@ export const sigil = $root.sigil = (() => {
                         writer.uint32(26).string(message.accepted_policies);
                     if (message.rejection != null && $Object.hasOwnProperty.call(message, "rejection") && message.rejection !== "")
                         writer.uint32(34).string(message.rejection);
+                    if (message.refusal != null && $Object.hasOwnProperty.call(message, "refusal") && message.refusal !== "")
+                        writer.uint32(42).string(message.refusal);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -2302,6 +2305,15 @@ export const sigil = $root.sigil = (() => {
                                     message.rejection = value;
                                 else
                                     delete message.rejection;
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.refusal = value;
+                                else
+                                    delete message.refusal;
                                 continue;
                             }
                         }

@@ -162,6 +162,7 @@ test('mesh status says that it knows a virtual machine only from its file, and t
       {
         objects: mesh.objects,
         callers: { blocked: new Set() },
+        sidecars: mesh.sidecars,
         version: '1',
         isServed: () => isServed,
       },

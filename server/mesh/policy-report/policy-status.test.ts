@@ -8,6 +8,7 @@ import { meshPod, meshPolicy, meshWorld } from '../../../testkit/mesh/mesh-world
 import { objectOf } from '../../../testkit/server/registrar.ts';
 import { podMessages } from '../report/pod-messages.ts';
 import { inTurns } from '../report/steps.ts';
+import { findMeshStatus } from '../report/pod-mesh-status.ts';
 import { statusIn, type PolicyStatus } from './policy-status.ts';
 
 const policyOf = (generation: number, ...ports: number[]) => {
@@ -110,6 +111,18 @@ test("Envoy's rejection shows in the status, as printable text", async (t) => {
     reason: 'Rejected',
     message: 'pod shop/orders-0: Envoy rejected the policies: bad port',
   });
+});
+
+test("an agent's refusal shows in the status of the pod and of its policy, on each server", async (t) => {
+  const { report, status, mesh } = await shop(t);
+  const ofPod = () => findMeshStatus(mesh, mesh.objects.pods.get('shop/orders-0')!);
+  const message = "its agent refuses the sidecar's requests for configuration: too old";
+  report({ accepted_policies: '', refusal: 'too\nold' });
+  assert.equal((await status()).message, `pod shop/orders-0: ${message}`);
+  assert.deepEqual(ofPod(), { reason: 'Waiting', message });
+  report({ refusal: '' });
+  assert.equal((await status()).status, 'True');
+  assert.notEqual(ofPod()?.reason, 'Waiting');
 });
 
 test('a sidecar that has left its agent, and an agent that has left its server, end the condition', async (t) => {

@@ -7,6 +7,7 @@ import { blockedKey, staleKey, type Table } from '../../../mesh/destinations/tab
 import { digestOfBlocks, digestOfPolicies } from '../../../mesh/policy/digest.ts';
 import { printableRejection } from '../../../mesh/xds/delivery.ts';
 import {
+  findAcceptedPolicies,
   sidecarReportMs,
   type SidecarReport,
   type SidecarState,
@@ -55,6 +56,7 @@ export class SidecarStates {
       envoy_version: /^[\d.]{0,32}$/.exec(one.envoy_version)?.[0] ?? '',
       accepted_policies: one.accepted_policies.slice(0, 64),
       rejection: printableRejection(one.rejection),
+      ...(one.refusal && { refusal: printableRejection(one.refusal) }),
     }));
     // The later time wins, and the clock of the agent's previous server may be ahead.
     const previousMs = observations.find('sidecars', nodeUid)?.lastMs ?? 0;
@@ -87,16 +89,15 @@ export class SidecarStates {
   findMissingProof(pod: Pod): MissingProof | undefined {
     // This server might not even know the pod's present labels.
     if (this.#isOwnTableStale) return { reason: 'StaleTable', message: staleTableMessage };
-    const [digest] = this.find(pod)?.accepted_policies.split(' ') ?? [];
+    const digest = findAcceptedPolicies(this.find(pod))?.policies;
     return digest === this.#wantedDigest(pod) ? undefined : this.#causeOfDelay(pod, 'policies');
   }
 
   /** Returns undefined if the sidecar refuses exactly the SPIFFE IDs that are blocked now. */
   findMissingBlocks(pod: Pod): MissingProof | undefined {
-    const accepted = this.find(pod)?.accepted_policies ?? '';
-    const [, digest = ''] = accepted.split(' ');
+    const digest = findAcceptedPolicies(this.find(pod))?.blocks;
     const wanted = digestOfBlocks(this.#mesh.builder.table.get(blockedKey)?.blocked_ids ?? []);
-    return accepted !== '' && digest === wanted ? undefined : this.#causeOfDelay(pod, 'blocks');
+    return digest === wanted ? undefined : this.#causeOfDelay(pod, 'blocks');
   }
 
   #causeOfDelay(pod: Pod, what: 'policies' | 'blocks'): MissingProof {
@@ -110,6 +111,8 @@ export class SidecarStates {
       return { reason: 'Pending', message: 'its agent has not reported, or is older than 0.4' };
     if (state === undefined)
       return { reason: 'AgentDisconnected', message: 'the sidecar is not connected to its agent' };
+    if (state.refusal)
+      return { reason: 'AgentDisconnected', message: refusalMessage(state.refusal) };
     if (state.rejection !== '')
       return { reason: 'Rejected', message: `Envoy rejected the ${what}: ${state.rejection}` };
     // Blocks come from the database, so they also reach an agent whose table is stale.
@@ -179,7 +182,15 @@ export class SidecarStates {
 }
 
 function linesOf({ sidecars }: SidecarReport): Set<string> {
-  return new Set(sidecars.map((one) => `${one.pod} ${one.accepted_policies} ${one.rejection}`));
+  return new Set(
+    sidecars.map(
+      (one) => `${one.pod} ${one.accepted_policies} ${one.rejection} ${one.refusal ?? ''}`,
+    ),
+  );
+}
+
+export function refusalMessage(refusal: string): string {
+  return `its agent refuses the sidecar's requests for configuration: ${refusal}`;
 }
 
 export const staleTableMessage =

@@ -11,6 +11,7 @@ import { findMode, isSystemNamespace, meshLabel } from '../../../mesh/webhook/po
 import { webhookName } from '../../../mesh/webhook/trust.ts';
 import type { Policy } from '../policy/resolve-policy.ts';
 import { selecting } from '../policy-report/selecting.ts';
+import { refusalMessage, type SidecarStates } from '../policy-report/sidecar-states.ts';
 
 export const meshStatusReasons = [
   'WrongLabel',
@@ -31,6 +32,7 @@ export interface PodMeshStatus {
 interface MeshContext {
   readonly objects: ReportObjects;
   readonly callers: { readonly blocked: ReadonlySet<string> };
+  readonly sidecars: Pick<SidecarStates, 'find'>;
   /** The version of this server. */
   readonly version: string;
   /** True when the agent of the node watches this server's table. */
@@ -74,6 +76,8 @@ export function findMeshStatus(mesh: MeshContext, pod: Pod): PodMeshStatus | und
       reason: 'NoIdentity',
       message: `its identity is blocked, so its calls are refused and it gets no new X509-SVID; "sigil unblock ${ids[0]}" lifts that`,
     };
+  const refusal = mesh.sidecars.find(pod)?.refusal;
+  if (refusal) return { reason: 'Waiting', message: refusalMessage(refusal) };
   if (!sidecar.hasStarted && !pod.isTerminating)
     return {
       reason: 'Waiting',
