@@ -406,7 +406,7 @@ for (const [condition, place, memory] of [
       const { requests, limits } = resources as Record<string, Labels>;
       assert.deepEqual(
         [requests?.['memory'], limits?.['memory'], requests?.['cpu']],
-        [...memory, '100m'],
+        [...memory, '10m'],
       );
     }
   });
