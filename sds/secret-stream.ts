@@ -313,6 +313,7 @@ export class SecretStream<State extends CommonState, Event, Response>
   #close(): void {
     const { telemetry } = this.#deps;
     this.#done = true;
+    this.#observer.close();
     this.#deps.wakes.set(this, undefined);
     this.#deps.groups.leave(this.#envoy, this);
     this.#reindex(new Map(), this.#state.subscriptions, this.#state.wildcard, false);

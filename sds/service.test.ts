@@ -69,6 +69,19 @@ test('SDS logs why a name is waiting once per process', async () => {
   assert.match(lines[0] ?? '', /no registration entry matches the workload/);
 });
 
+for (const isServed of [true, false])
+  test(`SDS ${isServed ? 'does not warn of a name that comes' : 'warns of a name that does not come'} within 30 seconds`, async () => {
+    const sds = sdsFixture(aView());
+    const warnings = () => sds.log.lines.filter((line) => /warn.*Requested secret/.test(line));
+    openSotw(sds.served).send({ node, resource_names: ['default'] });
+    await settle();
+    await sds.clock.advance(29_000);
+    assert.deepEqual(warnings(), []);
+    if (isServed) await sds.publish(viewOf(1));
+    await sds.clock.advance(1_000);
+    assert.equal(warnings().length, isServed ? 0 : 1);
+  });
+
 test('SDS serves the other names when some are unservable', async () => {
   const sds = sdsFixture(viewOf(1));
   const stream = openSotw(sds.served);

@@ -16,15 +16,17 @@ export class StreamObserver {
   log: Logger;
   readonly #protocol: 'sotw' | 'delta';
   readonly #telemetry: SdsTelemetry;
-  readonly #clock: Pick<Clock, 'now' | 'monotonic'>;
+  readonly #clock: Pick<Clock, 'now' | 'monotonic' | 'after'>;
   readonly #connection: NameReporter;
   #lastNack: NackRecord | undefined;
+  /** By waiting name: cancels its warning. Most streams never need the map. */
+  #warnings: Map<string, () => void> | undefined;
 
   constructor(
     protocol: 'sotw' | 'delta',
     log: Logger,
     telemetry: SdsTelemetry,
-    clock: Pick<Clock, 'now' | 'monotonic'>,
+    clock: Pick<Clock, 'now' | 'monotonic' | 'after'>,
     connection: NameReporter,
   ) {
     this.#protocol = protocol;
@@ -79,6 +81,10 @@ export class StreamObserver {
     }
   }
 
+  close(): void {
+    for (const cancel of this.#warnings?.values() ?? []) cancel();
+  }
+
   #observeNack(note: Extract<Note, { kind: 'nack' }>): void {
     const { refusal, resources } = note;
     const names = resources.map(({ name }) => name);
@@ -104,12 +110,29 @@ export class StreamObserver {
         ...fields,
       });
     if (to === 'waiting' || to === 'coming' || to === 'lost') this.#connection.want(name);
+    const isWaiting = to === 'waiting' || to === 'coming';
+    this.#warnings?.get(name)?.();
+    this.#warnings?.delete(name);
+    if (isWaiting) this.#warnLater(name, reason);
     const message = waitingMessages[to];
     if (message === undefined || !this.#connection.shouldLog(name, reason)) return;
     if (to === 'conflict') this.log.error(message, { event: 'push_failed', ...fields });
+    else if (isWaiting) this.log.info(message, fields);
     else this.log.warn(message, fields);
   }
+
+  #warnLater(name: string, reason: string): void {
+    const cancel = this.#clock.after(usualWaitMs, () => {
+      const message = 'Requested secret is still not available';
+      // Once for each process, however many names it waits for.
+      if (this.#connection.shouldLog('', message)) this.log.warn(message, { name, reason });
+    });
+    (this.#warnings ??= new Map()).set(name, cancel);
+  }
 }
+
+/** A new workload often asks before its entry has reached the agent. */
+const usualWaitMs = 30_000;
 
 const waitingMessages: Readonly<Record<string, string>> = {
   waiting: 'Requested secret is not available yet; waiting',

@@ -590,3 +590,21 @@ test('AgentSvidKeeper re-attests within minutes after receiving an SVID that is 
   await advance(fixture, 300_000);
   assert.equal(fixture.attested, 2);
 });
+
+for (const [code, firstLevel] of [
+  ['UNAVAILABLE', 'info'],
+  ['PERMISSION_DENIED', 'error'],
+  ['UNKNOWN_AUTHORITY', 'error'],
+] as const)
+  test(`a new agent logs ${code} as ${firstLevel} for two minutes, and then as an error`, async (t) => {
+    const fixture = await createFixture();
+    fixture.error = new SpiffeError(code, 'failed');
+    const levels: string[] = [];
+    const record = (level: string) => () => void levels.push(level);
+    start(t, fixture, { log: { ...silentLogger, info: record('info'), error: record('error') } });
+    await until(() => levels.length > 0);
+    await fixture.clock.advance(119_999);
+    assert.deepEqual(new Set(levels), new Set([firstLevel]));
+    await fixture.clock.advance(600_000);
+    await until(() => levels.at(-1) === 'error');
+  });

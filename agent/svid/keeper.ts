@@ -4,6 +4,7 @@
 import { formatDuration } from '../../common/config/duration.ts';
 import { Alarm } from '../../common/clock/alarm.ts';
 import { Backoff, type RandomUnit } from '../../common/clock/backoff.ts';
+import { hasCodeWithin } from '../../common/errors/spiffe-error.ts';
 import type { Channel } from '../../common/rpc/contract.ts';
 import type { Bundle } from '../../common/spiffe/bundle.ts';
 import { isSameState, stateOf, type AgentState } from './agent-state.ts';
@@ -52,6 +53,8 @@ const refusedPolicy = { initialMs: 30_000, maxMs: 300_000 };
 const minRotationIntervalMs = 1_000;
 /** A new cluster's bundle can appear at any time, and checking for it does not load the server. */
 const bundleRetryMs = 5_000;
+/** How long a new installation may take to start its server, and to bring its bundle to a node. */
+const installationMs = 120_000;
 /** How often to check whether a clock correction has made an expired SVID valid again. */
 const lapsedCheckMs = 5_000;
 
@@ -69,6 +72,7 @@ export class AgentSvidKeeper {
   readonly #stored: StoredIdentity;
   readonly #schedule: RotationSchedule;
   readonly #requester: SvidRequester;
+  readonly #startedMs: number;
   #identity: IdentityState = { kind: 'none' };
 
   constructor(options: KeeperOptions) {
@@ -81,6 +85,7 @@ export class AgentSvidKeeper {
       () => this.#credential,
     );
     this.#options = options;
+    this.#startedMs = options.clock.monotonic();
     this.#alarm = new Alarm(options.clock);
     this.#retry = new Backoff(retryPolicy, options.random);
     this.#refused = new Backoff(refusedPolicy, options.random);
@@ -198,11 +203,20 @@ export class AgentSvidKeeper {
     const refused = isRefusal(error) && this.#needsAttestation();
     const backoffMs = refused ? this.#refused.next() : this.#retry.next();
     const retryMs = this.#requester.lacksBundle ? Math.min(backoffMs, bundleRetryMs) : backoffMs;
-    log.error(
+    const level = this.#mayAwaitInstallation(error) ? 'info' : 'error';
+    log[level](
       this.#needsAttestation() ? 'Failed to attest' : 'Failed to rotate the X509-SVID of the agent',
       { event: 'agent_svid_failed', error, retry_interval: formatDuration(Math.round(retryMs)) },
     );
     return retryMs;
+  }
+
+  /** Returns true for a failure that is usual while a new agent starts together with its server. */
+  #mayAwaitInstallation(error: unknown): boolean {
+    const hasAttestedBefore = this.#bundle !== undefined;
+    const waitedMs = this.#options.clock.monotonic() - this.#startedMs;
+    if (hasAttestedBefore || waitedMs >= installationMs || isUnknownAuthority(error)) return false;
+    return this.#requester.lacksBundle || hasCodeWithin(error, 'UNAVAILABLE');
   }
 
   /** Adds instructions for the operator if the agent cannot replace its expired SVID. */
