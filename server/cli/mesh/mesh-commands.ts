@@ -121,7 +121,7 @@ const prove = defineCommand({
         const verdict =
           objection === undefined
             ? `Proved: ${flags.from} calls ${flags.to} with mTLS, and the sidecars of their present pods saw no plaintext.`
-            : `Not proved: ${objection}. See "mesh explain".`;
+            : `Not proved: ${objection}. See "sigil explain".`;
         printMessage(
           io,
           flags.output,

@@ -9,7 +9,7 @@
 {{- end }}
 {{- end }}
 {{- with $installed }}
-{{- $anew := "To start anew, uninstall, and delete the server's data and the ConfigMap sigil-identity" }}
+{{- $anew := "To start again with a new CA, first make a backup. Then uninstall, and delete the server's data and the ConfigMap sigil-identity" }}
 {{- if ne .TRUST_DOMAIN $.Values.trustDomain }}
 {{- fail (printf "trustDomain: cannot change from %q to %q, because the CA and every SPIFFE ID belong to it. %s" .TRUST_DOMAIN $.Values.trustDomain $anew) }}
 {{- end }}
