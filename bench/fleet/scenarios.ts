@@ -2,6 +2,8 @@ import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { dialUnix } from '../../common/rpc/client/rpc-channel.ts';
+import { meshService } from '../../common/rpc/services/server-mesh.ts';
 import { podKey } from '../../mesh/destinations/table.ts';
 import type { ClusterApi } from './cluster-api.ts';
 import type { LimitedServer } from './programs.ts';
@@ -128,7 +130,7 @@ export const scenarios: Readonly<Record<string, (fleet: Fleet) => Promise<void>>
       return whilePoliciesChange(fleet, Promise.all(reports));
     }),
 
-  /** An administrator asks for the largest reports, one after the other. */
+  /** An administrator asks for the largest reports, one after the other, and blocks an identity during the first. */
   async reports(fleet) {
     const { running } = fleet.server;
     const file = `${running.dataDir}-policy.json`;
@@ -136,6 +138,11 @@ export const scenarios: Readonly<Record<string, (fleet: Fleet) => Promise<void>>
     const spec = { mode: 'Enforce', namespaceSelector: {}, podSelector: {}, rules };
     const kind = { apiVersion: 'sigil.dev/v1alpha1', kind: 'ClusterMeshPolicy' };
     writeFileSync(file, JSON.stringify({ ...kind, metadata: { name: 'baseline' }, spec }));
+    await fleet.measure('block', async () => {
+      const report = outputOf(fleet, ['mesh', 'connections']);
+      const [delayMs] = await Promise.all([sleep(1_000).then(() => blockOnce(fleet)), report]);
+      return [delayMs];
+    });
     for (const [name, command] of Object.entries({
       suggest: ['mesh', 'policy', 'suggest', '-namespace', 'team-0'],
       check: ['mesh', 'policy', 'check', '-f', file],
@@ -225,6 +232,19 @@ function changePolicy({ workloads, progress }: Fleet): Promise<number> {
   const spiffeID = `spiffe://other.test/${Date.now()}`;
   workloads.putPolicy(cyclic(workloads.all, 0), { spiffeID });
   return progress.expect(spiffeID);
+}
+
+/** Blocks an identity until every agent has that block. */
+async function blockOnce({ server, progress }: Fleet): Promise<number> {
+  const channel = dialUnix(server.running.socketPath);
+  const request = { spiffe_id: 'spiffe://example.test/leaked' };
+  const [delayMs] = await Promise.all([
+    progress.expect(request.spiffe_id),
+    channel.unary(meshService.BlockIdentity, request),
+  ]);
+  await channel.unary(meshService.UnblockIdentity, request);
+  channel.close();
+  return delayMs;
 }
 
 /** Changes a policy twice a second until the work is done, and returns the longest delay. */

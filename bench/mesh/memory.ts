@@ -16,12 +16,14 @@ export async function connections(bench: MeshBench): Promise<void> {
     const held = await holdConnections(pair.client, Array<string>(count).fill(pair.address));
     const after = privateMib(pair);
     await held.close();
-    const metrics = await fetch(`http://${pair.server.address}:15021/metrics`);
+    const scrape = async () => (await fetch(`http://${pair.server.address}:15021/metrics`)).text();
+    // Histograms appear from the second scrape on.
+    const metrics = await scrape().then(scrape);
     rows[pair.name] = {
       'idle, MiB': Math.round(before.called),
       'KiB for an inbound connection': Math.round(((after.called - before.called) * 1024) / count),
       'KiB for an outbound one': Math.round(((after.caller - before.caller) * 1024) / count),
-      'series of metrics': (await metrics.text()).match(/^envoy_/gm)?.length,
+      'series of metrics': metrics.match(/^envoy_/gm)?.length,
     };
   }
   console.log(`${count} idle connections, after one request on each`);
