@@ -18,8 +18,7 @@ export function usualTable(): Row[] {
 
 /** Connects to port 8080 of each address, and sends one request. `close` proves by another that each connection still works. */
 export async function holdConnections(from: LabPod, addresses: readonly string[]) {
-  const { stdin, stdout, stderr } = from.spawn('python3', '-uc', program, ...addresses);
-  stderr.pipe(process.stderr);
+  const { stdin, stdout } = from.spawn('python3', '-uc', program, ...addresses);
   const lines = createInterface({ input: stdout })[Symbol.asyncIterator]();
   assert.equal((await lines.next()).value, 'open');
   return {
@@ -31,6 +30,7 @@ export async function holdConnections(from: LabPod, addresses: readonly string[]
 }
 
 const program = `import socket, sys
+sys.excepthook = lambda kind, error, trace: print(repr(error))
 def request(connection):
     connection.sendall(b"GET / HTTP/1.1\\r\\nHost: app\\r\\n\\r\\n")
     assert b"200 OK" in connection.recv(999)

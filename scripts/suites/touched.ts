@@ -18,7 +18,7 @@ const clusterSuites = ['kubernetes', 'mesh:cluster', 'console', 'drills', 'platf
 
 /** The first row that matches a path names its suites, apart from `check` and `unit`. A path without a row selects all. */
 const rows: readonly (readonly [glob: string, suites: readonly string[]])[] = [
-  ['docs/{mesh,compose,debug}*.md', meshSuites],
+  ['docs/{mesh,compose,debug,sidecar}*.md', meshSuites],
   ['{docs/adr/**,docs/{architecture,performance,simulation}.md,[A-Z]*.md,bench/**,.github/**}', []],
   ['{mesh,agent/mesh,server/mesh,server/api/mesh}/**', [...meshSuites, 'local', 'kubernetes']],
   ['cli/**', ['compose', 'mesh', 'mesh:cluster', 'local']],
