@@ -11,6 +11,7 @@ bootstrap:
       signals: blocks policy
   admin: = http-policy/admin
   stats_flush_on_admin: true
+  watchdogs: {main_thread_watchdog: {miss_timeout: 60s, megamiss_timeout: 60s}, worker_watchdog: {miss_timeout: 60s, megamiss_timeout: 60s}}
   deferred_stat_options: {enable_deferred_creation_stats: true}
   overload_manager: = strict/overload_manager
   memory_allocator_manager: {bytes_to_release: 16777216}

@@ -6,6 +6,7 @@ bootstrap:
     metadata: {identity: spiffe://example.test/ns/shop/sa/orders, trustDomain: example.test, fetchTimeout: 15s, httpPorts: "", signals: blocks policy}
   admin: = strict/admin
   stats_flush_on_admin: true
+  watchdogs: {main_thread_watchdog: {miss_timeout: 60s, megamiss_timeout: 60s}, worker_watchdog: {miss_timeout: 60s, megamiss_timeout: 60s}}
   deferred_stat_options: {enable_deferred_creation_stats: true}
   overload_manager: = strict/overload_manager
   memory_allocator_manager: {bytes_to_release: 16777216}

@@ -12,6 +12,7 @@ bootstrap:
     - {exact: /config_dump?resource=dynamic_active_clusters}
     - {exact: /config_dump?mask=ecds_filters}
   stats_flush_on_admin: true
+  watchdogs: {main_thread_watchdog: {miss_timeout: 60s, megamiss_timeout: 60s}, worker_watchdog: {miss_timeout: 60s, megamiss_timeout: 60s}}
   deferred_stat_options: {enable_deferred_creation_stats: true}
   overload_manager:
     resource_monitors:
