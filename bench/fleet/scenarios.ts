@@ -138,6 +138,8 @@ export const scenarios: Readonly<Record<string, (fleet: Fleet) => Promise<void>>
     const spec = { mode: 'Enforce', namespaceSelector: {}, podSelector: {}, rules };
     const kind = { apiVersion: 'sigil.dev/v1alpha1', kind: 'ClusterMeshPolicy' };
     writeFileSync(file, JSON.stringify({ ...kind, metadata: { name: 'baseline' }, spec }));
+    // The server may still be storing the calls of the previous scenario.
+    await untilEnforced(fleet, changePolicy(fleet));
     await fleet.measure('block', async () => {
       const report = outputOf(fleet, ['mesh', 'connections']);
       const [delayMs] = await Promise.all([sleep(1_000).then(() => blockOnce(fleet)), report]);

@@ -30,10 +30,10 @@ export function* policies(survey: Survey, pageQuery: PageQuery): Steps<Sheet> {
   );
   const shown = new Set(namespaces.map(({ link }) => link.id));
   const denied = survey.calls.filter(
-    ({ newest, policy, namespaces: [, called = ''] }) =>
+    ({ newest, policyOutcome, namespaces: [, called = ''] }) =>
       shown.has(called) &&
-      (policy?.outcome === 'would_deny' ||
-        (newest.outcome === 'denied' && policy?.outcome === 'denied')),
+      (policyOutcome === 'would_deny' ||
+        (newest.outcome === 'denied' && policyOutcome === 'denied')),
   );
   return {
     title: 'Policies',

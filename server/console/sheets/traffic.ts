@@ -1,5 +1,5 @@
 import { explainWithPolicies } from '../../mesh/policy-report/explain-policies.ts';
-import { accessOf } from '../../mesh/policy-report/verdict.ts';
+import { accessOf, judgeConnection } from '../../mesh/policy-report/verdict.ts';
 import { namespaceFindings } from '../../mesh/report/namespace-findings.ts';
 import { groupSteps, mapSteps, type Steps } from '../../mesh/report/steps.ts';
 import type { Section, Sheet } from '../sheet.ts';
@@ -110,6 +110,7 @@ export function call(survey: Survey, pageQuery: PageQuery): Sheet | undefined {
   const [caller, called] = [podOf(from), to.kind === 'service' ? services.get(to.name) : podOf(to)];
   const seesCalled =
     survey.seesAll || survey.namespaces.some(({ link }) => link.id === found.namespaces[1]);
+  const policy = mesh && judgeConnection(mesh, found.newest);
   const shown = (id: string) => (id === '' ? 'showed no certificate' : identityLink(id));
   return {
     title: `${nameOfEnd(found.from)} → ${nameOfEnd(found.to)}`,
@@ -121,7 +122,7 @@ export function call(survey: Survey, pageQuery: PageQuery): Sheet | undefined {
       ['Port', String(port)],
       ['Last seen', { atMs: found.atMs }],
       ['Envoy says', detail],
-      ['Policy', seesCalled && found.policy ? sentence(found.policy.message) : ''],
+      ['Policy', seesCalled && policy ? sentence(policy.message) : ''],
     ],
     sections: [
       pageQuery.list(

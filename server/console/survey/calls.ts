@@ -3,7 +3,7 @@ import { knownConnections } from '../../mesh/observations/connections.ts';
 import { namespaceOf, stableName } from '../../mesh/observations/fact.ts';
 import { judgeConnection } from '../../mesh/policy-report/verdict.ts';
 import type { Connection } from '../../mesh/report/connection-log.ts';
-import { mapSteps, type ResultOf } from '../../mesh/report/steps.ts';
+import { groupSteps, mapSteps, type ResultOf } from '../../mesh/report/steps.ts';
 import type { Link, Verdict } from '../sheet.ts';
 import { bySeverity, dayMs, identityLink, link, sentence, verdict } from '../wording.ts';
 import { workloadLink, type Cluster } from './pods.ts';
@@ -13,18 +13,20 @@ export type Call = ResultOf<ReturnType<typeof surveyCalls>>[number];
 /** Aggregates pod connections by workload, port and outcome. */
 export function* surveyCalls(cluster: Cluster, nowMs: number) {
   const { mesh } = cluster;
-  const routeOf = ({ from, to, port }: Connection) => `${nameOf(from)} ${nameOf(to)} ${port}`;
+  const routeOf = ({ from, to, port }: Connection) => [nameOf(from), nameOf(to), port].join(' ');
   const securedMs = new Map<string, number>();
-  const groups = new Map<string, Connection[]>();
-  yield* mapSteps(mesh === undefined ? [] : yield* knownConnections(mesh, ''), (one) => {
-    const route = routeOf(one);
-    if (one.outcome === 'mtls' && !securedMs.has(route)) securedMs.set(route, one.last_seen_ms);
-    const key = `${route} ${one.outcome} ${one.from.spiffe_id} ${one.to.spiffe_id}`;
-    if (!groups.has(key)) groups.set(key, []);
-    groups.get(key)?.push(one);
+  const connections = mesh === undefined ? [] : yield* knownConnections(mesh, '');
+  const groups = yield* groupSteps(connections, (connection) => {
+    const { from, to, outcome, last_seen_ms: lastSeenMs } = connection;
+    const route = routeOf(connection);
+    if (outcome === 'mtls' && !securedMs.has(route)) securedMs.set(route, lastSeenMs);
+    return [cluster.name, route, outcome, from.spiffe_id, to.spiffe_id].join(' ').trim();
   });
+  // A large cluster has tens of thousands of calls, so they share what is equal.
+  const linkTo = memoized((workload) => workloadLink(cluster, workload));
+  const idOfNamespace = memoized((namespace) => `${cluster.name}/${namespace}`);
   const shown = ({ kind, workload, name, spiffe_id: id }: Connection['from']): Link | string => {
-    if (kind === 'pod') return workloadLink(cluster, workload);
+    if (kind === 'pod') return linkTo(workload);
     if (kind === 'service') return `Service ${name}`;
     return id === '' ? 'Outside or unknown' : identityLink(id);
   };
@@ -55,27 +57,35 @@ export function* surveyCalls(cluster: Cluster, nowMs: number) {
           (!isDenial(newest) && group.every((one) => mesh && hasLostItsPods(mesh, one)))
         : !mayBeOpen && (isReplaced || nowMs - atMs > dayMs);
     const isPast = isDeleted || isOld || (isDenial(newest) && denied === undefined);
+    const cause = isDeleted ? 'namespace deleted' : 'earlier';
     return {
-      ...found,
-      ...(isPast && {
-        tone: 'quiet' as const,
-        state: `${found.state}, ${isDeleted ? 'namespace deleted' : 'earlier'}`,
-      }),
-      link: link('call', `${cluster.name} ${key}`.trim(), 'Why?'),
+      tone: isPast ? ('quiet' as const) : found.tone,
+      state: isPast ? `${found.state}, ${cause}` : found.state,
+      reason: found.reason,
+      link: link('call', key, 'Why?'),
       from: shown(from),
       to: shown(to),
       /** The caller's namespace, then the callee's. */
-      namespaces: [from, to].map(({ name }) => `${cluster.name}/${name.replace(/\/.*/, '')}`),
+      namespaces: [from, to].map(({ name }) => idOfNamespace(namespaceOf(name))),
       count: group.reduce((sum, one) => sum + one.count, 0),
       cluster,
       newest,
-      policy,
+      policyOutcome: policy?.outcome,
       atMs,
       earliestMs: group.at(-1)?.last_seen_ms ?? atMs,
       isPast,
     };
   });
   return calls.sort(bySeverity);
+}
+
+function memoized<T>(compute: (key: string) => T): (key: string) => T {
+  const results = new Map<string, T>();
+  return (key) => {
+    const result = results.get(key) ?? compute(key);
+    results.set(key, result);
+    return result;
+  };
 }
 
 const nameOf = (end: Connection['from']) => stableName(end.workload) || end.name;
