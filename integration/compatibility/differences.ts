@@ -29,6 +29,12 @@ export const differences: readonly Difference[] = [
     change: /\.mesh_observation_retention: 2592000000 -> 3024000000$/,
     reason: 'After 30 days, policy check had forgotten a job that runs each month.',
   })),
+  ...['0.2.0', '0.3.0', '0.4.0', '0.5.0'].map((version) => ({
+    version,
+    kind: 'pod',
+    change: /:1 \S+requests\.cpu: "100m" -> "10m"$/,
+    reason: 'The fixed request entered the figure of an autoscaler, which then removed busy pods.',
+  })),
   ...['0.2.0', '0.3.0'].map((version) => ({
     version,
     kind: 'chart',

@@ -82,8 +82,8 @@ async function readContext(
   { getNamespace, list, oldNodes }: Reviewer,
 ) {
   // Without these the sidecar gets its default resources, which the API server still validates.
-  const listOrNone = (plural: string) =>
-    list(`/api/v1/namespaces/${name}/${plural}`).catch(() => []);
+  const tryToList = (plural: string) =>
+    list(`/api/v1/namespaces/${name}/${plural}`).catch(() => undefined);
   // 404 means that the CRD is not installed. After any other error a policy may exist, so the pod waits for it.
   const listPolicies = (path: string) =>
     list(path).catch((error: unknown) =>
@@ -91,8 +91,8 @@ async function readContext(
     );
   const [{ metadata: namespace }, limitRanges, quotas, ...policies] = await Promise.all([
     getNamespace(name),
-    listOrNone('limitranges'),
-    listOrNone('resourcequotas'),
+    tryToList('limitranges'),
+    tryToList('resourcequotas'),
     listPolicies(meshPoliciesPath(name)),
     listPolicies(clusterPoliciesPath),
   ]);

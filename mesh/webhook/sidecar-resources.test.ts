@@ -45,3 +45,8 @@ for (const [condition, expected, given] of [
     });
     assert.equal(requests.cpu, expected);
   });
+
+test('sidecarResources requests 100m of CPU when the LimitRanges could not be read', () => {
+  const pod = { metadata: {}, spec: { containers: [container('250m')] } };
+  assert.equal(sidecarResources(pod, readPodOptions(), {}).requests.cpu, '100m');
+});

@@ -48,7 +48,7 @@ export function injected<T extends PodObject>(
   const copy = structuredClone(pod);
   for (const { path, value } of inject(
     pod,
-    { namespace, oldNodes: new Map(), ...given.place },
+    { namespace, oldNodes: new Map(), limitRanges: [], ...given.place },
     { ...injectionSettings, ...settings },
   ).patch) {
     const [, part, member] = path.split('/') as ['', 'metadata' | 'spec', string];
