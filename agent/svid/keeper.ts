@@ -203,11 +203,12 @@ export class AgentSvidKeeper {
     const refused = isRefusal(error) && this.#needsAttestation();
     const backoffMs = refused ? this.#refused.next() : this.#retry.next();
     const retryMs = this.#requester.lacksBundle ? Math.min(backoffMs, bundleRetryMs) : backoffMs;
-    const level = this.#mayAwaitInstallation(error) ? 'info' : 'error';
-    log[level](
-      this.#needsAttestation() ? 'Failed to attest' : 'Failed to rotate the X509-SVID of the agent',
-      { event: 'agent_svid_failed', error, retry_interval: formatDuration(Math.round(retryMs)) },
-    );
+    const message = this.#needsAttestation()
+      ? 'Failed to attest'
+      : 'Failed to rotate the X509-SVID of the agent';
+    const fields = { error, retry_interval: formatDuration(Math.round(retryMs)) };
+    if (this.#mayAwaitInstallation(error)) log.info(message, fields);
+    else log.error(message, { event: 'agent_svid_failed', ...fields });
     return retryMs;
   }
 
