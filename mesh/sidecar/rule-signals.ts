@@ -18,7 +18,10 @@ import { sidecar } from './sidecar.ts';
 import { priorityOption } from './socket-options.ts';
 
 export const policySignal = '127.0.0.1';
-/** The rules spare the connections with this hop limit, whose cluster already refuses the blocked identity. */
+/**
+ * The rules spare the connections with this hop limit, whose cluster already refuses the blocked
+ * identity. So a second block at one address does not reset those opened since the first.
+ */
 export const hopLimitAfterBlock = sidecar.hopLimit - 1;
 export const unrestrictedSuffix = `_${sidecar.unrestricted}`;
 

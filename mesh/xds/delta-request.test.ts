@@ -19,12 +19,12 @@ test('deltaRequestCodec decodes as protobufjs does, however the request is split
   const unknownNumber = Buffer.of(15 * 8, 0x80, 1);
   const bytes = Buffer.concat([
     codec
-      .encode({ node: Buffer.alloc(300, 7), resource_names_subscribe: ['a', '', 'é/3'] })
+      .encode({ node: Buffer.alloc(300, 7), resource_names_subscribe: ['a', '', 'b/3'] })
       .finish(),
     unknownNumber,
     codec
       .encode({
-        resource_names_subscribe: ['x'.repeat(200)],
+        resource_names_subscribe: ['x'.repeat(128)],
         initial_resource_versions: [{ key: 'a', value: 'b' }],
         response_nonce: '7',
         error_detail: { message: 'refused' },
@@ -52,6 +52,11 @@ test('deltaRequestCodec keeps exactly the newest names, in memory that does not 
 for (const [what, bytes, code] of [
   ['a truncated field', Buffer.of(26, 5, 1), 'INVALID_ARGUMENT'],
   ['an endless number', Buffer.alloc(11, 0x80), 'INVALID_ARGUMENT'],
+  [
+    'a long name',
+    codec.encode({ resource_names_subscribe: ['x'.repeat(129)] }).finish(),
+    'INVALID_ARGUMENT',
+  ],
   ['a group', Buffer.of(11, 12), 'INVALID_ARGUMENT'],
   [
     'a node of over 4 MiB',

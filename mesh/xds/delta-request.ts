@@ -90,6 +90,8 @@ class NewestNames {
   #cutoff = -1;
 
   add(name: string): void {
+    if (!/^[!-~]{0,128}$/.test(name))
+      throw malformed('a name must have at most 128 printable ASCII characters');
     if (generationOf(name) <= this.#cutoff) return;
     this.#names.push(name);
     this.heldBytes += bytesOf(name);
@@ -143,7 +145,7 @@ function findVarint(bytes: Buffer, start: number) {
 }
 
 function malformed(rule: string): SpiffeError {
-  return new SpiffeError('INVALID_ARGUMENT', `request is not a DeltaDiscoveryRequest: ${rule}`);
+  return new SpiffeError('INVALID_ARGUMENT', `invalid DeltaDiscoveryRequest: ${rule}`);
 }
 
 const [varintType, lengthDelimitedType] = [0, 2];

@@ -82,9 +82,12 @@ export class FetchedDestinations {
       const [target, generation] = [findTarget(name), findGeneration(name)];
       return target === undefined || generation === undefined ? [] : { target, generation };
     });
-    this.advanceTo(subscribed.reduce((newest, { generation }) => Math.max(newest, generation), 0));
+    subscribed.sort((a, b) => b.generation - a.generation);
+    this.advanceTo(subscribed[0]?.generation ?? 0);
     for (const { target, generation } of subscribed) {
       if (this.#served.has(target.name)) continue;
+      // Envoy would not ask again, so a cluster that only lingers must not take this one's place.
+      if (this.isFull && generation === this.#generation) this.freeOlderGenerations();
       const mayBeInUse = generation >= this.#generation - 1;
       if (mayBeInUse && !this.isFull) this.#serve(target, generation);
       else if (this.#outdated.size < maxNames + maxResources) this.#outdated.add(target);

@@ -213,3 +213,11 @@ test('a sidecar that holds the most destinations is reported as refused', async 
   await agent.fetch('10.0.0.1:80/0');
   assert.match(agent.sessions.states()[0]?.refusal ?? '', /at most 30000 destinations/);
 });
+
+test('the clusters of the previous generation do not crowd out one of the current', async (t) => {
+  const agent = connect(t);
+  await agent.fetch(...range(maxResources).map((at) => `${addressAt(at)}:80/0`), '10.0.0.1:80/1');
+  await agent.fetch('10.0.0.2:80/1');
+  await agent.change();
+  assert.deepEqual([...agent.clusters.keys()], ['10.0.0.1:80/1', '10.0.0.2:80/1']);
+});

@@ -69,7 +69,7 @@ test('a sidecar that has fetched a million destinations gets those of its last t
 for (const [cause, names, minor, reason] of [
   [
     'names that would take too much memory',
-    Array<string>(17).fill('x'.repeat(2 ** 20)),
+    Array<string>(110_000).fill('x'.repeat(128)),
     40,
     /too many unread bytes/,
   ],

@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/clock/clock.ts';
 
-/** Envoy opens a refused stream again within seconds, so a refusal that stays away this long is over. */
-export const refusalMs = 60_000;
+/** Envoy opens a refused stream again within two seconds, so a refusal that stays away this long is over. */
+export const refusalMs = 15_000;
 
 /** Remembers why the agent has lately refused a stream of a sidecar, for its report to the server. */
 export class Refusals {

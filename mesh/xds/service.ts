@@ -28,7 +28,7 @@ import {
 import type { InboundDeps, PolicyTarget } from './inbound-session.ts';
 import { legacyDirectChain } from './legacy/direct-chain.ts';
 import { serveLegacyListeners } from './legacy/listener-delta.ts';
-import { clusterKinds, namespaceOf, Sessions, type Session } from './session.ts';
+import { clusterKinds, namespaceOf, Sessions, streamReplaced, type Session } from './session.ts';
 import {
   isLegacySidecar,
   readEnvoyVersion,
@@ -68,9 +68,13 @@ export function createSidecarServices(
   sessions = new Sessions(deps),
 ): readonly ServedMethod[] {
   const serve = (method: typeof deltaClusters, route: Route) =>
-    serveStream({ ...method, request: deltaRequestCodec }, (stream) =>
-      serveDiscovery(stream, route, sessions, deps),
-    );
+    serveStream({ ...method, request: deltaRequestCodec }, async (stream) => {
+      const pod = await deps.podOf(stream);
+      await serveDiscovery(stream, pod, route, sessions, deps).catch((error: unknown) => {
+        noteRefusal(pod, error, sessions, deps.log);
+        throw error;
+      });
+    });
   const isInPodNetwork = (address: string) => sessions.directory.isInPodNetwork(address);
   return [
     serve(deltaListeners, routeListeners),
@@ -173,32 +177,25 @@ function routeFilter(first: DeltaRequest, pod: SidecarPod, deps: SidecarDeps): R
 
 async function serveDiscovery(
   stream: DeltaStream,
+  pod: SidecarPod,
   route: Route,
   sessions: Sessions,
   deps: SidecarDeps,
 ): Promise<void> {
   const { table, log } = deps;
-  const pod = await deps.podOf(stream);
   const ending = new AbortController();
   const signal = AbortSignal.any([stream.signal, ending.signal]);
   const requests = stream.messages[Symbol.asyncIterator]();
-  const open = async () => {
-    const next = await requests.next();
-    if (next.done === true) return undefined;
-    const first = next.value;
-    return { first, envoyVersion: readEnvoyVersion(first.node), ...route(first, pod, deps) };
-  };
-  const opened = await open().catch((error: unknown) => {
-    noteRefusal(pod, error, sessions, log);
-    throw error;
-  });
-  if (opened === undefined) return;
-  const { first, envoyVersion, kind, source: createSource } = opened;
+  const next = await requests.next();
+  if (next.done === true) return;
+  const first = next.value;
+  const envoyVersion = readEnvoyVersion(first.node);
+  const { kind, source: createSource } = route(first, pod, deps);
 
   const readRequests = async (source?: DeltaSource) => {
     let refusals = 0;
     for await (const request of { [Symbol.asyncIterator]: () => requests }) {
-      source?.onRequest?.(request);
+      deliver(request, source);
       if (request.error_detail && refusals++ < maxLoggedRefusals)
         log.warn('A sidecar refused its configuration', {
           event: 'listeners_refused',
@@ -212,7 +209,7 @@ async function serveDiscovery(
   await sessions.withStream(pod.key, kind, ending, async (session, alarm) => {
     session.envoyVersion = envoyVersion;
     const source = createSource === 'legacy' ? undefined : createSource(session);
-    source?.onRequest?.(first);
+    deliver(first, source);
     readRequests(source).catch((error: unknown) => ending.abort(error));
     if (source === undefined)
       return serveLegacyListeners(stream, first, namespaceOf(pod.key), table, signal);
@@ -234,9 +231,15 @@ async function serveDiscovery(
   });
 }
 
-/** Logs and reports an error at the start of a stream, if Envoy would get it again at each retry. */
+/** Passes a request on, and then frees its names: they can take megabytes, and a waiting stream keeps the request alive. */
+function deliver(request: DeltaRequest, source: DeltaSource | undefined): void {
+  source?.onRequest?.(request);
+  request.resource_names_subscribe = [];
+}
+
+/** Logs and reports the error that ended a stream, if Envoy would get it again at each retry. */
 function noteRefusal(pod: SidecarPod, error: unknown, { refusals }: Sessions, log: Logger): void {
-  if (!refusalCodes.some((code) => hasCode(error, code))) return;
+  if (error === streamReplaced || !refusalCodes.some((code) => hasCode(error, code))) return;
   const reason = printableRejection(asError(error).message);
   if (refusals.find(pod.key) === undefined)
     log.warn("Refused a sidecar's request for configuration", { pod: pod.key, reason });

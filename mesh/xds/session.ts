@@ -27,6 +27,11 @@ const outboundKinds = [
   sidecar.filters.pooled,
 ];
 
+export const streamReplaced = new SpiffeError(
+  'RESOURCE_EXHAUSTED',
+  'a newer stream of this pod took its place',
+);
+
 interface Stream {
   readonly alarm: Alarm;
   readonly ending: AbortController;
@@ -84,11 +89,7 @@ export class Sessions {
     this.#pods.set(pod, session);
     const { streams } = session;
     const stream = { alarm: new Alarm(this.#deps.clock), ending };
-    streams
-      .get(kind)
-      ?.ending.abort(
-        new SpiffeError('RESOURCE_EXHAUSTED', 'a newer stream of this pod took its place'),
-      );
+    streams.get(kind)?.ending.abort(streamReplaced);
     streams.set(kind, stream);
     this.#deps.onStateChange();
     try {

@@ -17,7 +17,7 @@ export interface SidecarState {
 interface AcceptedPolicies {
   /** The digest of the enforcing policies in effect; empty while a part of them is on its way. */
   readonly policies: string;
-  /** The digest of the blocked SPIFFE IDs that the sidecar refuses; empty if there are none. */
+  /** The digest of the blocked SPIFFE IDs that it refuses as callers; empty if there are none. */
   readonly blocks: string;
 }
 

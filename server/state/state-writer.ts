@@ -28,7 +28,7 @@ interface StateWriterOptions {
  * - At a refresh, every `refreshMs`: if a Secret no longer holds this server's state, a write has
  *   failed, or the keys of an earlier key manager can go.
  * - For derived rows, at most every `derivedMs`, and for observed traffic every `trafficMs`. Both
- *   are also written at shutdown.
+ *   are also written at shutdown, and derived rows go with every other write if they fit.
  */
 export class StateWriter {
   readonly #options: StateWriterOptions;
