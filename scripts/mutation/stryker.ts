@@ -49,6 +49,7 @@ function configOf({ files, tests }: GuardGroup, reportPath: string): object {
     concurrency: availableParallelism(),
     // A timeout counts as a kill, so a busy machine must not cause one.
     timeoutFactor: 3,
+    timeoutMS: 30_000,
     logLevel: 'warn',
     reporters: ['json'],
     jsonReporter: { fileName: reportPath },
