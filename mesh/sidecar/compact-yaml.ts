@@ -79,6 +79,9 @@ function scalar(value: unknown): string {
   if (typeof value !== 'string') return JSON.stringify(value);
   // Envoy reads YAML 1.1, in which these words are not strings.
   const isKeyword = /^(y|n|yes|no|on|off|true|false|null)$/i.test(value);
-  if (/^[a-z][-\w./]*$/i.test(value) && !isKeyword) return value;
+  const isWordOrPath = /^[a-z/][-\w./]*$/i.test(value) && !isKeyword;
+  const isDuration = /^[\d.]+s$/.test(value);
+  const isIpv4Address = /^\d+(\.\d+){3}$/.test(value);
+  if (isWordOrPath || isDuration || isIpv4Address) return value;
   return /^[ -&(-~]*$/.test(value) ? `'${value}'` : JSON.stringify(value);
 }

@@ -134,7 +134,15 @@ function readScript(name: ScriptName): string {
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => line !== '' && !line.startsWith('--'))
+    .map(withoutOptionalSpaces)
     .join('\n');
   scripts.set(name, script);
   return script;
+}
+
+/** Drops the spaces around `=` and `..` and after commas, but not inside strings. A number needs its space before `..`. */
+function withoutOptionalSpaces(line: string): string {
+  return line.replaceAll(/'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"| = |(?<!\d) \.\. |, /g, (found) =>
+    found.trim(),
+  );
 }

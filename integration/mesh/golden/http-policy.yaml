@@ -253,7 +253,7 @@ bootstrap:
                   drain:
                     inline_string: |-
                       function envoy_on_request(request)
-                      request:headers():replace(':method', 'POST')
+                      request:headers():replace(':method','POST')
                       end
             - = strict/outbound/pooled#2/http_connection_manager/router
       per_connection_buffer_limit_bytes: 16777216

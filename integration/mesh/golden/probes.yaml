@@ -59,113 +59,113 @@ bootstrap:
                 source_codes:
                   probe:
                     inline_string: |-
-                      local maxRequests = 10
-                      local function resolve(base, target)
-                      local path, query = target:match('^([^?#]*)([^#]*)')
+                      local maxRequests=10
+                      local function resolve(base,target)
+                      local path,query=target:match('^([^?#]*)([^#]*)')
                       if path == '' and query == '' then
                       return base
                       elseif path == '' then
-                      path = base:match('^[^?]*')
+                      path=base:match('^[^?]*')
                       elseif not path:find('^/') then
-                      path = base:match('^[^?]*/') .. path
+                      path=base:match('^[^?]*/')..path
                       end
-                      path = path:gsub('[^%w_!%%&-;=@%[%]~$]', function(byte)
+                      path=path:gsub('[^%w_!%%&-;=@%[%]~$]',function(byte)
                       return ('%%%02X'):format(byte:byte())
                       end)
-                      local segments = {}
-                      for segment in path:gsub('/%.%.?$', '%0/'):gmatch('/([^/]*)') do
+                      local segments={}
+                      for segment in path:gsub('/%.%.?$','%0/'):gmatch('/([^/]*)') do
                       if segment == '..' then
                       table.remove(segments)
                       elseif segment ~= '.' then
-                      table.insert(segments, segment)
+                      table.insert(segments,segment)
                       end
                       end
-                      return '/' .. table.concat(segments, '/') .. query
+                      return '/'..table.concat(segments,'/')..query
                       end
-                      local function failHook(answer, reason)
-                      answer:replace(':status', '302')
-                      answer:add('location', '%' .. reason)
+                      local function failHook(answer,reason)
+                      answer:replace(':status','302')
+                      answer:add('location','%'..reason)
                       end
-                      local function follow(location, headers, own)
-                      local scheme, rest = location:match('^(%a[%w+.-]*):(.*)')
+                      local function follow(location,headers,own)
+                      local scheme,rest=location:match('^(%a[%w+.-]*):(.*)')
                       if scheme and (scheme:lower() ~= headers[':scheme'] or not rest:find('^//')) then
                       return false
                       end
-                      local authority, path = (rest or location):match('^//([^/?#]*)(.*)')
+                      local authority,path=(rest or location):match('^//([^/?#]*)(.*)')
                       if not authority then
-                      headers[':path'] = resolve(headers[':path'], location)
+                      headers[':path']=resolve(headers[':path'],location)
                       return true
                       end
-                      local defaultPort = headers[':scheme'] == 'http' and ':80' or ':443'
-                      headers[':path'], headers[':authority'] = resolve('/', path), authority
-                      return authority == own or authority .. defaultPort == own
+                      local defaultPort=headers[':scheme'] == 'http' and ':80' or ':443'
+                      headers[':path'],headers[':authority']=resolve('/',path),authority
+                      return authority == own or authority..defaultPort == own
                       end
                       local function bodyOf(request)
-                      local body = request:body()
-                      local bytes = body and body:getBytes(0, body:length()) or ''
-                      return (bytes:gsub('.', function(byte)
+                      local body=request:body()
+                      local bytes=body and body:getBytes(0,body:length()) or ''
+                      return (bytes:gsub('.',function(byte)
                       return ('%02x'):format(byte:byte())
                       end))
                       end
                       function envoy_on_request(request)
-                      local probe = request:filterContext():get('probe')
-                      if not probe.bodies['body ' .. bodyOf(request)] or request:trailers() then
-                      return request:respond({ [':status'] = '400' }, 'sigil: the pod declared no such request\n')
+                      local probe=request:filterContext():get('probe')
+                      if not probe.bodies['body '..bodyOf(request)] or request:trailers() then
+                      return request:respond({ [':status']='400' },'sigil: the pod declared no such request\n')
                       end
-                      local given, names = request:headers(), {}
-                      given:replace(':path', given:get(':path'):match('^[^?]*'))
+                      local given,names=request:headers(),{}
+                      given:replace(':path',given:get(':path'):match('^[^?]*'))
                       for name in pairs(given) do
-                      table.insert(names, name)
+                      table.insert(names,name)
                       end
-                      local kept, isGenuine = { [':method'] = 'GET' }, true
-                      for _, name in ipairs(names) do
-                      local value, declared, pattern = given:get(name), probe.declared[name], probe.patterns[name]
-                      local isRequired = name:find('^:') or name == 'x-forwarded-proto'
+                      local kept,isGenuine={ [':method']='GET' },true
+                      for _,name in ipairs(names) do
+                      local value,declared,pattern=given:get(name),probe.declared[name],probe.patterns[name]
+                      local isRequired=name:find('^:') or name == 'x-forwarded-proto'
                       if declared and value ~= declared then
-                      isGenuine = false
+                      isGenuine=false
                       if isRequired then
-                      given:replace(name, declared)
+                      given:replace(name,declared)
                       else
                       given:remove(name)
                       end
                       elseif value and (declared or pattern and value:find(pattern)) then
-                      kept[name] = value
+                      kept[name]=value
                       elseif not isRequired then
                       given:remove(name)
                       end
                       end
                       if isGenuine and probe.cluster then
-                      request:streamInfo():dynamicMetadata():set('probe', 'headers', kept)
+                      request:streamInfo():dynamicMetadata():set('probe','headers',kept)
                       end
                       end
                       function envoy_on_response(response)
-                      local probe, info, answer = response:filterContext():get('probe'), response:streamInfo(), response:headers()
-                      local status, location = answer:get(':status'), answer:get('location')
-                      local hookFlags = answer:get('sigil-flags')
+                      local probe,info,answer=response:filterContext():get('probe'),response:streamInfo(),response:headers()
+                      local status,location=answer:get(':status'),answer:get('location')
+                      local hookFlags=answer:get('sigil-flags')
                       answer:remove('location')
                       answer:remove('sigil-flags')
                       if hookFlags and hookFlags:find('U[FCR]') then
-                      return failHook(answer, 'the sidecar got no answer from the application')
+                      return failHook(answer,'the sidecar got no answer from the application')
                       end
-                      local headers = (info:dynamicMetadata():get('probe') or {}).headers
+                      local headers=(info:dynamicMetadata():get('probe') or {}).headers
                       if not headers then
                       return
                       end
-                      local own = info:downstreamLocalAddress():match('^.*:') .. probe.port
-                      headers[':scheme'], headers[':path'], headers[':authority'] = probe.scheme, probe.path, headers[':authority'] or own
-                      for requests = 1, maxRequests do
-                      if (location or '') == '' or not status:find('^30[12378]') or not follow(location, headers, own) then
+                      local own=info:downstreamLocalAddress():match('^.*:')..probe.port
+                      headers[':scheme'],headers[':path'],headers[':authority']=probe.scheme,probe.path,headers[':authority'] or own
+                      for requests=1,maxRequests do
+                      if (location or '') == '' or not status:find('^30[12378]') or not follow(location,headers,own) then
                       return
                       elseif requests == maxRequests and hookFlags then
-                      return failHook(answer, 'too many redirects')
+                      return failHook(answer,'too many redirects')
                       elseif requests == maxRequests then
-                      return answer:replace(':status', '508')
+                      return answer:replace(':status','508')
                       end
-                      local got = response:httpCall(probe.cluster, headers, nil, { timeout_ms = 0, send_xff = false })
-                      status, location = got[':status'], got.location
-                      answer = response:headers()
+                      local got=response:httpCall(probe.cluster,headers,nil,{ timeout_ms=0,send_xff=false })
+                      status,location=got[':status'],got.location
+                      answer=response:headers()
                       if not status:find('^3') then
-                      answer:replace(':status', status:find('^2') and '200' or status)
+                      answer:replace(':status',status:find('^2') and '200' or status)
                       end
                       end
                       end

@@ -362,33 +362,33 @@ bootstrap:
                   buffers:
                     inline_string: |-
                       pcall(function()
-                      local ffi = require('ffi')
+                      local ffi=require('ffi')
                       ffi.cdef('int setsockopt(int, int, int, void *, int)')
-                      for descriptor = 3, 2047 do
-                      ffi.C.setsockopt(descriptor, 1, 72, ffi.new('int[1]'), 4)
+                      for descriptor=3,2047 do
+                      ffi.C.setsockopt(descriptor,1,72,ffi.new('int[1]'),4)
                       end
                       end)
                   metrics:
                     inline_string: |-
-                      local sources = {
-                      cx_total = 'cx_total',
-                      cx_rx_bytes_total = 'cx_tx_bytes_total',
-                      cx_tx_bytes_total = 'cx_rx_bytes_total',
-                      cx_rx_bytes_buffered = 'cx_tx_bytes_buffered',
-                      cx_tx_bytes_buffered = 'cx_rx_bytes_buffered',
-                      flow_control_paused_reading_total = 'flow_control_backed_up_total',
-                      flow_control_resumed_reading_total = 'flow_control_drained_total',
+                      local sources={
+                      cx_total='cx_total',
+                      cx_rx_bytes_total='cx_tx_bytes_total',
+                      cx_tx_bytes_total='cx_rx_bytes_total',
+                      cx_rx_bytes_buffered='cx_tx_bytes_buffered',
+                      cx_tx_bytes_buffered='cx_rx_bytes_buffered',
+                      flow_control_paused_reading_total='flow_control_backed_up_total',
+                      flow_control_resumed_reading_total='flow_control_drained_total',
                       }
                       function envoy_on_response(response)
-                      local body = response:body(true)
-                      local page = body:getBytes(0, body:length())
-                      local function series(name, prefix, cluster)
-                      local value = page:match('envoy_cluster_upstream_' .. sources[name] .. '{envoy_cluster_name="' .. cluster .. '"} (%d+)')
-                      return 'envoy_tcp_downstream_' .. name .. '{envoy_tcp_prefix="' .. prefix .. '"} ' .. (value or 0)
+                      local body=response:body(true)
+                      local page=body:getBytes(0,body:length())
+                      local function series(name,prefix,cluster)
+                      local value=page:match('envoy_cluster_upstream_'..sources[name]..'{envoy_cluster_name="'..cluster..'"} (%d+)')
+                      return 'envoy_tcp_downstream_'..name..'{envoy_tcp_prefix="'..prefix..'"} '..(value or 0)
                       end
-                      local rewritten = page:gsub('envoy_tcp_downstream_([%w_]+){envoy_tcp_prefix="out"} %d+', function(name)
+                      local rewritten=page:gsub('envoy_tcp_downstream_([%w_]+){envoy_tcp_prefix="out"} %d+',function(name)
                       if sources[name] then
-                      return series(name, 'out_mesh', 'mesh') .. '\n' .. series(name, 'out_plain', 'passthrough')
+                      return series(name,'out_mesh','mesh')..'\n'..series(name,'out_plain','passthrough')
                       end
                       end)
                       response:headers():remove('content-length')
