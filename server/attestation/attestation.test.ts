@@ -107,7 +107,7 @@ async function setUp(t: TestContext, log: Logger = silentLogger, options: Option
   });
   const bindings = { isOutdated: false, mustReattest: () => bindings.isOutdated };
   const agents = new Agents({ ...shared, store: store.agents, bindings, extensions, follower });
-  return { clock, store, index, signer, bindings, attestation, agents };
+  return { clock, store, index, follower, signer, bindings, attestation, agents };
 }
 
 type SetUp = Awaited<ReturnType<typeof setUp>>;
@@ -470,3 +470,76 @@ for (const bad of ['', 'a b', 'a/b', '..', 'ä', 'a:b']) {
     );
   });
 }
+
+test('Attestation rejects an enrolled node when the datastore refuses its claim', async (t) => {
+  const place = { cluster: 'c', nodeUid: 'n', podUid: '1', podNamespace: 'a', podName: 'b' };
+  const claim = { ...place, profile: 'unknown', version: 1, displaces: [] };
+  const context = await setUp(t, silentLogger, {
+    gate: {
+      admit: () => ({ enrolled: { claim, audit: {} }, recorded: () => undefined }),
+      notAdmitted: () => undefined,
+      refusal: (outcome) => new SpiffeError('PERMISSION_DENIED', outcome),
+    },
+  });
+  const request = { type: 'named', payload: Buffer.from(popId), csrDer };
+  const attested = context.attestation.attest(request, noChallenge, signal);
+  await rejectsWith(attested, 'PERMISSION_DENIED', 'profile_changed');
+});
+
+test('Agents.authorize accepts an SVID until the millisecond of its expiry', async (t) => {
+  const context = await setUp(t);
+  await addToken(context);
+  const { svid } = await attest(context);
+  await context.clock.advance(hourMs);
+  await context.agents.authorize(svid);
+  await context.clock.advance(1);
+  await assert.rejects(context.agents.authorize(svid), { code: 'AGENT_EXPIRED' });
+});
+
+test('Agents.authorize accepts an enrollment that only a stale cache shows as outdated', async (t) => {
+  const context = await setUp(t);
+  await addToken(context);
+  const { svid } = await attest(context);
+  context.bindings.isOutdated = true;
+  context.follower.catchUp = async () => {
+    context.bindings.isOutdated = false;
+  };
+  await context.agents.authorize(svid);
+});
+
+test('Agents.renew rejects a missing or empty CSR as an invalid argument', async (t) => {
+  const context = await setUp(t);
+  await addToken(context);
+  const { svid } = await attest(context);
+  for (const csr of [undefined, Buffer.of()])
+    await assert.rejects(context.agents.renew(svid, csr), { code: 'INVALID_ARGUMENT' });
+});
+
+test("Agents.renew keeps the caller's SVID active when the previous renewal was never used", async (t) => {
+  const context = await setUp(t);
+  const { agents } = context;
+  await addToken(context);
+  const { svid } = await attest(context);
+  const lost = await agents.renew(svid, csrDer);
+  await agents.renew(svid, csrDer);
+  await agents.authorize(svid);
+  await assert.rejects(agents.authorize(lost), { code: 'AGENT_NOT_ACTIVE' });
+});
+
+test('Agents.postVersion stores a version of 255 characters, and ignores an empty one', async (t) => {
+  const context = await setUp(t);
+  await addToken(context);
+  await attest(context);
+  const version = 'x'.repeat(255);
+  await context.agents.postVersion(agentId, version);
+  await context.agents.postVersion(agentId, '');
+  assert.equal((await context.store.agents.find(agentId))?.agentVersion, version);
+});
+
+test('Agents.selectorsOf returns the attested selectors, and none for an unknown agent', async (t) => {
+  const context = await setUp(t, silentLogger, { agentSpiffeIdAsSelector: true });
+  await addToken(context);
+  await attest(context);
+  assert.deepEqual(context.agents.selectorsOf(agentId), [{ type: 'spiffe_id', value: agentId }]);
+  assert.deepEqual(context.agents.selectorsOf(popId), []);
+});

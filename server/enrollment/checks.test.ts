@@ -250,3 +250,42 @@ test('firstFinding truncates pod-supplied values in the detail', () => {
   const finding = firstFinding(evidenceOf(reading), profile);
   assert.ok((finding?.detail.length ?? 0) < 1200);
 });
+
+const nearMisses: typeof mutations = [
+  [
+    'ENR_AUDIENCE_MISMATCH',
+    'a token whose only audience is one character longer',
+    (r) => (r.tokenAudiences = ['spire-server2']),
+  ],
+  ['ENR_NODE_MISMATCH', 'a pod on another node', (r) => (r.pod.spec.nodeName = 'n11')],
+  [
+    'ENR_NODE_MISMATCH',
+    'a node without a UID when the token claims none',
+    (r) => {
+      r.node.metadata.uid = '';
+      delete r.status.user.extra['authentication.kubernetes.io/node-uid'];
+    },
+  ],
+  [
+    'ENR_LABEL_MISMATCH',
+    'a label whose value is one character longer',
+    (r) => (r.pod.metadata.labels.app = 'agent2'),
+  ],
+];
+for (const [code, what, mutate] of nearMisses) {
+  test(`firstFinding reports ${code} for ${what}`, () => {
+    const reading = goodReading();
+    mutate(reading);
+    assert.equal(codeOf(reading), code);
+  });
+}
+
+test('ENR-18 the pod spec check treats an unset automountServiceAccountToken as true', () => {
+  const pinned = boundProfile({
+    spec: { ...agentSpec, podSpec: { automountServiceAccountToken: true } },
+  });
+  const reading = goodReading();
+  assert.equal(codeOf(reading, pinned), undefined);
+  reading.pod.spec.automountServiceAccountToken = false;
+  assert.equal(codeOf(reading, pinned), 'ENR_POD_SPEC_MISMATCH');
+});

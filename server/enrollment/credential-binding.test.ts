@@ -77,3 +77,16 @@ test('mustReattest is true when the cluster now names a different profile', () =
   });
   assert.equal(all.mustReattest(enrolled), true);
 });
+
+test("mustReattest applies only the profile of the cluster in the agent's ID", () => {
+  const profiles = new ProfileIndex();
+  profiles.set('agents', [boundProfile()]);
+  const all = new CredentialBindings({
+    agents: new Map(),
+    profiles,
+    profileOf: (cluster) => (cluster === 'prod' ? 'agents' : undefined),
+  });
+  assert.equal(all.mustReattest(plain), true);
+  const other = parseSpiffeId('spiffe://zeta.test/spire/agent/k8s_psat/prod2/node-1');
+  assert.equal(all.mustReattest({ spiffeId: other }), false);
+});

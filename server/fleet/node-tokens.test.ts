@@ -137,3 +137,10 @@ test('nodeBindings uses the enrollment, or else the selectors', () => {
     profileVersion: 4,
   });
 });
+
+test('nodeBindings ignores the selectors of another attestor', async (t) => {
+  const { store } = await setUp(t);
+  const agent = (await store.agents.find(spiffeId))!;
+  const mixed = [{ type: 'k8s_psat2', value: 'cluster:other' }, ...agent.selectors];
+  assert.equal(nodeBindings(undefined)({ ...agent, selectors: mixed })?.cluster, 'prod');
+});

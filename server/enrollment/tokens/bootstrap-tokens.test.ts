@@ -3,7 +3,7 @@ import { test, type TestContext } from 'node:test';
 import type { ErrorCode } from '../../../common/errors/codes.ts';
 import { hasCode } from '../../../common/errors/spiffe-error.ts';
 import { silentLogger, type LogFields } from '../../../common/log/logger.ts';
-import type { SpiffeId } from '../../../common/spiffe/spiffe-id.ts';
+import { parseSpiffeId, type SpiffeId } from '../../../common/spiffe/spiffe-id.ts';
 import { noMetrics } from '../../../common/telemetry/metrics.ts';
 import { FakeClock } from '../../../testkit/fake-clock.ts';
 import { memoryDatastore } from '../../../testkit/database/memory-datastore.ts';
@@ -82,6 +82,7 @@ test('BootstrapTokens admits an operator-chosen token and rejects a duplicate or
 test('BootstrapTokens.admit returns undefined for an unknown legacy token and rejects an oversized one', async (t) => {
   const { tokens } = setUp(t);
   assert.equal(await tokens.admit('older'), undefined);
+  assert.equal(await tokens.admit('x'.repeat(1024)), undefined);
   await refuses(tokens.admit('x'.repeat(1025)), 'JOIN_TOKEN_INVALID', unknown);
 });
 
@@ -127,6 +128,7 @@ const invalidRequests = [
   [{ ttlSeconds: 0 }, /^ttl must be a whole number from 1 to 31622400, not 0$/],
   [{ ttlSeconds: 31_622_401 }, /^ttl/],
   [{ description: 'x'.repeat(201) }, /^description must have at most 200 characters$/],
+  [{ profile: 'x'.repeat(201) }, /^profile: the name is too long$/],
 ] as const;
 for (const [request, message] of invalidRequests) {
   test(`a cluster token with ${JSON.stringify(request).slice(0, 40)} is refused`, async (t) => {
@@ -228,4 +230,35 @@ test('ENR-25 checkPepper allows removing a key whose tokens are all used, revoke
   await tokens.makeClusterToken(cluster);
   await clock.advance(600_001);
   await start({ clock, store }, ringOf('k2'));
+});
+
+test('BootstrapTokens.makeClusterToken accepts each value at its limit', async (t) => {
+  const { tokens } = setUp(t);
+  for (const request of [
+    { maxUses: 1, ttlSeconds: 1 },
+    { maxUses: 1_000_000, ttlSeconds: 31_622_400 },
+    { description: 'x'.repeat(200), profile: 'x'.repeat(200) },
+  ])
+    await assert.doesNotReject(tokens.makeClusterToken({ ...cluster, ...request }));
+});
+
+test('BootstrapTokens.makeJoinToken stores the requested alias', async (t) => {
+  const { store, tokens } = setUp(t);
+  const aliasId = parseSpiffeId('spiffe://zeta.test/pool');
+  const { id } = await tokens.makeJoinToken({ ...join, aliasId });
+  assert.equal((await store.tokens.find([id]))?.aliasId, aliasId);
+});
+
+test('BootstrapTokens.admit names a profile only if the token has one', async (t) => {
+  const { tokens } = setUp(t);
+  for (const profile of [undefined, 'p']) {
+    const { token } = await tokens.makeClusterToken({ ...cluster, profile: profile ?? '' });
+    assert.equal((await tokens.admit(token))!.bootstrapProfile, profile);
+  }
+});
+
+test('BootstrapTokens.admit does not let the agent re-attest', async (t) => {
+  const { tokens } = setUp(t);
+  const { token } = await tokens.makeClusterToken(cluster);
+  assert.equal((await tokens.admit(token))?.canReattest, false);
 });
