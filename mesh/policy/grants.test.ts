@@ -260,3 +260,11 @@ test('rangePattern matches exactly the ports of a random range', () => {
       );
   }
 });
+
+test('GrantSet covers a trust domain only by its own grant, or by that for any identity', () => {
+  const domain = 'spiffe://example.test/';
+  const grants = [domain, 'spiffe://', 'spiffe://example.tes/', `${domain} `, `${web} `];
+  const covering = (grant: string) => grants.filter((one) => new GrantSet([one]).covers(grant));
+  assert.deepEqual(covering(domain), [domain, 'spiffe://']);
+  assert.deepEqual(covering('spiffe://'), ['spiffe://']);
+});

@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hasRequestRules, type RequestRule } from './decision.ts';
-import { ruleAllows } from './rule-match.ts';
+import { cutMark } from '../connections/requests.ts';
+import {
+  hasRequestRules,
+  noPathPrefix,
+  selectPolicies,
+  spansOf,
+  type RequestRule,
+} from './decision.ts';
+import { coversRequests, ruleAllows } from './rule-match.ts';
 
 const web = 'spiffe://example.test/web';
 const call = { caller: web, port: 80 };
@@ -67,4 +74,92 @@ test('ruleAllows matches a path as a whole, with {*} for exactly one segment', (
       { methods: [], path_prefix: 'none', path },
     );
   assert.deepEqual([allowed('/a'), allowed('/a/{*}')], [['GET /a'], ['GET /a/1']]);
+});
+
+test('ruleAllows includes both ends of a port range, and no port beyond them', () => {
+  const rule = { callers: [web], ports: [80], port_ranges: [{ first: 80, last: 82 }] };
+  assert.deepEqual(
+    [79, 80, 81, 82, 83].filter((port) => ruleAllows(rule, { ...call, port })),
+    [80, 81, 82],
+  );
+});
+
+test('spansOf lists a port by itself only if no range has it', () => {
+  const range = { first: 80, last: 82 };
+  assert.deepEqual(spansOf({ callers: [], ports: [79, 80], port_ranges: [range] }), [
+    { first: 79, last: 79 },
+    range,
+  ]);
+});
+
+test('selectPolicies returns only the policies whose selector matches the labels', () => {
+  const policies = ['web', 'webhook'].map((app) => ({
+    selector: [{ key: 'app', operator: 'In', values: [app] }],
+  }));
+  assert.deepEqual(selectPolicies(policies, { app: 'web' }), [policies[0]]);
+});
+
+test('ruleAllows matches a caller exactly in a long list of callers', () => {
+  const rule = { callers: Array.from({ length: 100 }, (_, at) => `${web}${at}`), ports: [] };
+  assert.deepEqual(
+    [99, 100].map((at) => ruleAllows(rule, { ...call, caller: `${web}${at}` })),
+    [true, false],
+  );
+});
+
+const networksRule = { callers: ['plaintext@10.0.0.0/24', 'plaintext@10.0.2.0/24'], ports: [] };
+
+test('ruleAllows lets a network allow only the plaintext clients in it', () => {
+  const allows = (caller: string, address: string) =>
+    ruleAllows(networksRule, { ...call, caller, address });
+  assert.equal(allows('plaintext', '10.0.0.255'), true);
+  assert.equal(allows('plaintext', '10.0.1.0'), false);
+  assert.equal(allows(web, '10.0.0.255'), false);
+});
+
+test('ruleAllows allows an unknown address only with ifUnknown, under a rule that names a network', () => {
+  const access = { ...call, caller: 'plaintext' };
+  assert.equal(ruleAllows(networksRule, access), false);
+  assert.equal(ruleAllows(networksRule, access, true), true);
+  assert.equal(ruleAllows(ruleOf(), access, true), false);
+});
+
+test('ruleAllows allows a shortened path under a prefix only with ifUnknown', () => {
+  const rule = ruleOf({ methods: [], path_prefix: '/a' });
+  const access = { ...call, request: `GET /a/b${cutMark}` };
+  assert.deepEqual([ruleAllows(rule, access), ruleAllows(rule, access, true)], [false, true]);
+});
+
+const under = (prefix: string, ...methods: string[]): RequestRule => ({
+  methods,
+  path_prefix: prefix,
+});
+const exactly = (path: string, ...methods: string[]): RequestRule => ({
+  ...under(noPathPrefix, ...methods),
+  path,
+});
+
+test('coversRequests needs every method of the inner rule, where none stands for all', () => {
+  for (const rule of [under, exactly]) {
+    assert.equal(coversRequests(rule('/a'), rule('/a', 'GET')), true);
+    assert.equal(coversRequests(rule('/a', 'GET'), rule('/a')), false);
+    assert.equal(coversRequests(rule('/a', 'GET', 'PUT'), rule('/a', 'GET')), true);
+    assert.equal(coversRequests(rule('/a', 'GET'), rule('/a', 'GET', 'PUT')), false);
+  }
+});
+
+test('coversRequests lets a prefix cover only what is certainly under it', () => {
+  const paths = ['/a', '/a/b', '/ab', `/a/b${cutMark}`];
+  for (const rule of [under, exactly])
+    assert.deepEqual(
+      paths.filter((path) => coversRequests(under('/a'), rule(path))),
+      ['/a', '/a/b'],
+    );
+});
+
+test('coversRequests lets a whole path cover the paths that it matches, and never a prefix', () => {
+  assert.equal(coversRequests(exactly('/a/{*}'), exactly('/a/{*}')), true);
+  assert.equal(coversRequests(exactly('/a/{*}'), exactly('/a/b')), true);
+  assert.equal(coversRequests(exactly('/a/b'), exactly('/a/{*}')), false);
+  assert.equal(coversRequests(exactly('/a/b'), under('/a/b')), false);
 });

@@ -71,11 +71,12 @@ const callers = {
 
 type Caller = keyof typeof callers;
 
+const blocked = new Set<string>();
 const authorizer = new Authorizer({
   adminIds: new Set([callers['admin by config'].identity.spiffeId]),
   entries: {
     isAdmin: (id) => id === callers['admin by entry'].identity.spiffeId,
-    isBlocked: () => false,
+    isBlocked: (id) => blocked.has(id),
     isDownstream: (id) => id === callers.downstream.identity.spiffeId,
   },
   agents: {
@@ -211,3 +212,21 @@ test('authorizationInterceptor runs the handler only for an authorized caller', 
   await run(callers.local);
   assert.deepEqual(events, ['local', 'handler']);
 });
+
+for (const [caller, { path }] of [
+  ['admin by config', agentService.ListAgents],
+  ['admin by entry', agentService.ListAgents],
+  ['downstream', svidService.NewDownstreamX509CA],
+] as const) {
+  test(`Authorizer denies caller ${caller} only while its own SPIFFE ID is blocked`, async (t) => {
+    t.after(() => {
+      blocked.clear();
+    });
+    const { spiffeId } = callers[caller].identity;
+    const call = callOf(path, callers[caller]);
+    blocked.add(`${spiffeId}2`);
+    await assert.doesNotReject(authorizer.authorize(call));
+    blocked.add(spiffeId);
+    await assert.rejects(authorizer.authorize(call), { code: 'PERMISSION_DENIED' });
+  });
+}
