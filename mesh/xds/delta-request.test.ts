@@ -19,7 +19,7 @@ test('deltaRequestCodec decodes as protobufjs does, however the request is split
   const unknownNumber = Buffer.of(15 * 8, 0x80, 1);
   const bytes = Buffer.concat([
     codec
-      .encode({ node: Buffer.alloc(300, 7), resource_names_subscribe: ['a', '', 'b/3'] })
+      .encode({ node: Buffer.alloc(300, 7), resource_names_subscribe: ['mesh direct', '', 'b/3'] })
       .finish(),
     unknownNumber,
     codec

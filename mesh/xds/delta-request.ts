@@ -90,7 +90,7 @@ class NewestNames {
   #cutoff = -1;
 
   add(name: string): void {
-    if (!/^[!-~]{0,128}$/.test(name))
+    if (!/^[ -~]{0,128}$/.test(name))
       throw malformed('a name must have at most 128 printable ASCII characters');
     if (generationOf(name) <= this.#cutoff) return;
     this.#names.push(name);
