@@ -6,13 +6,18 @@ import { systemClock } from '../../common/clock/clock.ts';
 import { agentService } from '../../common/rpc/services/agent.ts';
 import { parseSpiffeId } from '../../common/spiffe/spiffe-id.ts';
 import { runCaptured } from '../../testkit/cli-fixture.ts';
-import { zetaTest } from '../../testkit/database/registration.ts';
+import { bundleOf, zetaTest } from '../../testkit/database/registration.ts';
 import { attestWithToken, startTestServer } from '../../testkit/server/running-server.ts';
 import { block, blocked } from '../../testkit/server/state-storage.ts';
 import { temporaryFolder } from '../../testkit/temporary-folder.ts';
 import { backupCommand, restoreCommand } from '../cli/operation/backup.ts';
 import type { Datastore } from '../datastore/datastore.ts';
+import { Connection } from '../datastore/sqlite/connection.ts';
+import { readDatabase } from '../datastore/sqlite/copy.ts';
 import { restoringPathOf } from '../datastore/sqlite/database-path.ts';
+import { migrate, steps } from '../datastore/sqlite/migrations.ts';
+import { openSqliteDatastore } from '../datastore/sqlite/sqlite-datastore.ts';
+import { findUndone, keepBlocksAndBans } from './undone.ts';
 
 const commands = [backupCommand('test'), restoreCommand('test')];
 
@@ -114,4 +119,44 @@ test('restore replaces a damaged database, and says that it could not compare', 
   const { code, err } = await restore(['-force', '-keepBlocks'], damage);
   assert.match(err, /no readable state to compare with/);
   assert.deepEqual([code, await denials()], [0, 1]);
+});
+
+const migration = { codeVersion: 'test', nowMs: 0 };
+
+/** Returns the path of a new database that `fill` has written. */
+async function databaseWith(fill: (store: Datastore) => Promise<unknown>): Promise<string> {
+  const path = join(temporaryFolder(), 'db');
+  const store = openSqliteDatastore({ ...migration, path, disableMigration: false });
+  await fill(store);
+  await store.close();
+  return path;
+}
+
+test('findUndone counts a missing authority as revoked until it expires', async () => {
+  const key = { publicKeyDer: Buffer.of(1), expiresAtMs: 1_000, tainted: false };
+  const withKeys = (...ids: string[]) => {
+    const jwtAuthorities = ids.map((keyId) => ({ ...key, keyId }));
+    const bundle = { ...bundleOf(zetaTest), x509Authorities: [], jwtAuthorities };
+    return databaseWith((store) => store.bundles.set(bundle, 0));
+  };
+  const paths = { backup: await withKeys('kept', 'missing'), present: await withKeys('kept') };
+  const revokedAt = (nowMs: number) =>
+    findUndone(paths, zetaTest, nowMs)?.revoked.map(({ id }) => id);
+  assert.deepEqual([revokedAt(999), revokedAt(1_000)], [['missing'], []]);
+});
+
+test('keepBlocksAndBans migrates a backup from before blocks existed only if there is something to keep', async () => {
+  const backup = join(temporaryFolder(), 'db');
+  const connection = new Connection(backup);
+  const beforeBlocks = steps.findIndex((step) => step.includes('CREATE TABLE blocks'));
+  migrate(connection, { ...migration, disabled: false }, beforeBlocks);
+  connection.close();
+  const present = await databaseWith((store) => block(store, 'late'));
+  const undone = findUndone({ backup, present }, zetaTest, 0) ?? assert.fail();
+  const count = (table: string) =>
+    readDatabase(backup, (rows) => rows.all(`SELECT 1 FROM ${table}`).length);
+  keepBlocksAndBans(backup, { ...undone, blocks: [] }, migration);
+  assert.equal(count('sigil_migrations'), beforeBlocks);
+  keepBlocksAndBans(backup, undone, migration);
+  assert.equal(count('blocks'), 1);
 });

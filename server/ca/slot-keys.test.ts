@@ -136,3 +136,17 @@ test('prepared authorities take over on schedule while the datastore fails, and 
   assert.deepEqual([manager.x509.current?.authorityId, manager.jwt.current?.authorityId], prepared);
   assert.deepEqual(signersOf(await start()), prepared);
 });
+
+for (const isOwn of [true, false])
+  test(`CaManager ${isOwn ? 'replaces its own' : "keeps another server's"} key under the ID of a failed preparation`, async () => {
+    const { keys, start, store } = setUp();
+    const manager = await start();
+    const before = keys.getKeys();
+    store.failure = new Error('database is not reachable');
+    await assert.rejects(manager.prepare('x509'), /not reachable/);
+    store.failure = undefined;
+    const { id } = keys.getKeys().find((key) => !before.includes(key)) ?? assert.fail();
+    if (!isOwn) await keys.generateKey(id, 'ec-p256');
+    await manager.prepare('x509');
+    assert.equal(manager.x509.next?.key.id, isOwn ? id : `${id}-2`);
+  });

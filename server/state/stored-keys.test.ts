@@ -4,8 +4,9 @@ import { test, type TestContext } from 'node:test';
 import { generateKeyPair, pkcs8Of } from '../../common/x509/keys.ts';
 import { bundleOf } from '../../testkit/database/registration.ts';
 import { FakeSecrets } from '../../testkit/kubernetes/fake-secrets.ts';
-import { block, startStateStorage } from '../../testkit/server/state-storage.ts';
+import { block, startStateStorage, stateSecretsOn } from '../../testkit/server/state-storage.ts';
 import { unpack, type StoredState } from './state-format.ts';
+import { keyFilesIn, readKeyFiles } from './stored-keys.ts';
 
 const uuid = '0b1a7c52-3f0e-4d5a-9c1b-7e2f4a6d8c90';
 
@@ -79,4 +80,17 @@ test('a serving key service removes each earlier key once it is revoked or has e
   assert.deepEqual(await keysAfterRefresh(), [['expiring'], nowMs + 1000]);
   await clock.advance(1);
   assert.deepEqual(await keysAfterRefresh(), [[], undefined]);
+});
+
+test('keyFilesIn recognizes an identifier that is followed by a newline, but not by a digit', () => {
+  assert.equal(keyFilesIn({ keys: `${uuid}\n` }).identifier, `${uuid}\n`);
+  assert.equal(keyFilesIn({ keys: `${uuid}0` }).identifier, undefined);
+});
+
+test('readKeyFiles fails only if the file is missing and the state has keys', () => {
+  const { config, keysPath } = stateSecretsOn(new FakeSecrets());
+  assert.equal(readKeyFiles(config, {}).keys, undefined);
+  assert.throws(() => readKeyFiles(config, { keys: 'old' }), { code: 'STORAGE_UNAVAILABLE' });
+  writeFileSync(keysPath, 'new');
+  assert.equal(readKeyFiles(config, { keys: 'old' }).keys, 'new');
 });

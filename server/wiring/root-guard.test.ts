@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
+import { KubeApiError } from '../../common/kube/kube-client.ts';
 import { silentLogger } from '../../common/log/logger.ts';
 import { noMetrics } from '../../common/telemetry/metrics.ts';
 import { bundleService } from '../../common/rpc/services/bundle.ts';
@@ -49,7 +50,7 @@ async function setUp(t: TestContext) {
     );
     return { hasPassed: (afterMs = 0) => clock.advance(afterMs).then(() => isDone) };
   };
-  return { guard, published };
+  return { guard, published, clock, api };
 }
 
 test('a server without a root waits until the published one has expired', async (t) => {
@@ -76,4 +77,14 @@ test('only an enabled upstream authority or replace_published_root spares a serv
   assert.equal(await guard(withUpstream(true)).hasPassed(), true);
   assert.equal(await guard(withUpstream(false)).hasPassed(), false);
   assert.equal(await guard({ replacePublishedRoot: true }).hasPassed(), true);
+});
+
+test('a server that cannot see the published root waits from the millisecond at which its own expires', async (t) => {
+  const { guard, published, clock, api } = await setUp(t);
+  api.get = () => Promise.reject(new KubeApiError(503, 'etcd is down'));
+  const bundles = new Map([[zetaTest, published]]);
+  await clock.advance(59_999);
+  assert.equal(await guard({}, bundles).hasPassed(), true);
+  await clock.advance(1);
+  assert.equal(await guard({}, bundles).hasPassed(), false);
 });
