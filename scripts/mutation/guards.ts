@@ -73,11 +73,11 @@ const guardsByQuestion: Readonly<Record<string, readonly GuardGroup[]>> = {
     },
     {
       files: ['server/mesh/policy/caller-index.ts'],
-      tests: ['server/mesh/policy/policies.test.ts'],
+      tests: ['server/mesh/policy/caller-index.test.ts', 'server/mesh/policy/policies.test.ts'],
     },
     {
       files: ['common/spiffe/id-pattern.ts'],
-      tests: ['mesh/webhook/outside-apis.test.ts'],
+      tests: ['common/spiffe/id-pattern.test.ts'],
     },
   ],
   'who may read': [
@@ -86,11 +86,11 @@ const guardsByQuestion: Readonly<Record<string, readonly GuardGroup[]>> = {
       tests: ['server/api/mesh/namespace-answers.test.ts'],
     },
     {
-      files: [
-        'server/console/review-viewer.ts',
-        'server/console/web/login/authenticator.ts',
-        'server/console/web/login/sessions.ts',
-      ],
+      files: ['server/console/review-viewer.ts'],
+      tests: ['server/console/review-viewer.test.ts'],
+    },
+    {
+      files: ['server/console/web/login/authenticator.ts', 'server/console/web/login/sessions.ts'],
       tests: ['server/console/web/login/authenticator.test.ts', 'server/console/console.test.ts'],
     },
     {
@@ -105,7 +105,7 @@ const guardsByQuestion: Readonly<Record<string, readonly GuardGroup[]>> = {
         'server/state/secret-pair.ts',
         'server/state/state-copy.ts',
       ],
-      tests: ['server/state/state-copy.test.ts'],
+      tests: ['server/state/secret-pair.test.ts', 'server/state/state-copy.test.ts'],
     },
     {
       files: ['server/state/stored-keys.ts'],
