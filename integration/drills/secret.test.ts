@@ -63,10 +63,9 @@ suite('a server that keeps its state in a Secret', { skip, timeout: 2_400_000 },
       await drill.assertSameState();
       await drill.sh('helm test sigil -n sigil');
       const address = await drill.sigil.podOf('sigil', servers, '.status.podIP');
-      assert.match(
-        await drill.sh(`curl -sSf http://${address}:9988/metrics`),
-        /^spire_server_state_secret_used_ratio\S* 0\.0/m,
-      );
+      const metrics = await drill.sh(`curl -sSf http://${address}:9988/metrics`);
+      assert.match(metrics, /^spire_server_state_secret_used_ratio\S* 0\.0/m);
+      assert.match(metrics, /^spire_server_registrar_view_complete\S* 1$/m);
     },
   );
 

@@ -69,8 +69,9 @@ test('expressions in pages and alert rules use metric names that the programs ex
   const metrics = named.filter((name) => /^spire_(?!\w+_rpc_)/.test(name) || short.has(name));
   assert.ok(metrics.length > 8, metrics.join(' '));
   const unknown = metrics.filter((name) => !shown.has(name.replace(/_(bucket|sum|count)$/, '')));
-  // Only a server with a state Secret has these. The drills scrape both.
+  // Only a server in a cluster, with a state Secret, has these. The drills scrape them.
   assert.deepEqual(unknown, [
+    'spire_server_registrar_view_complete',
     'spire_server_state_secret_writable',
     'spire_server_state_secret_used_ratio',
   ]);
