@@ -110,7 +110,7 @@ export function call(survey: Survey, pageQuery: PageQuery): Sheet | undefined {
   const [caller, called] = [podOf(from), to.kind === 'service' ? services.get(to.name) : podOf(to)];
   const seesCalled =
     survey.seesAll || survey.namespaces.some(({ link }) => link.id === found.namespaces[1]);
-  const policy = mesh && judgeConnection(mesh, found.newest);
+  const policy = judgeConnection(mesh, found.newest);
   const shown = (id: string) => (id === '' ? 'showed no certificate' : identityLink(id));
   return {
     title: `${nameOfEnd(found.from)} → ${nameOfEnd(found.to)}`,
