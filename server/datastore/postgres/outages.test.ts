@@ -26,7 +26,11 @@ function lossTests(server: TestPostgres): void {
     const writing = startWriters(store);
     // Not every termination interrupts a write.
     for (let round = 0; round < 15 || (writing.failed() === 0 && round < 300); round++) {
-      await pause(20);
+      const before = writing.answered();
+      await eventually('another write succeeds', async () => {
+        assert.ok(writing.answered() > before);
+        return true;
+      });
       await server.sql(
         `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'doomed'`,
       );
@@ -165,7 +169,11 @@ interface Written {
 }
 
 /** Runs four writers that create pairs of entries until stopped, and counts their failures. */
-function startWriters(store: Datastore): { failed(): number; stop(): Promise<Written> } {
+function startWriters(store: Datastore): {
+  answered(): number;
+  failed(): number;
+  stop(): Promise<Written>;
+} {
   const state = { stopped: false, failed: 0 };
   const answered: string[] = [];
   const write = async (writer: number) => {
@@ -183,6 +191,7 @@ function startWriters(store: Datastore): { failed(): number; stop(): Promise<Wri
   };
   const writers = [0, 1, 2, 3].map(write);
   return {
+    answered: () => answered.length,
     failed: () => state.failed,
     async stop() {
       state.stopped = true;
