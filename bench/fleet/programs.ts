@@ -23,8 +23,8 @@ export class LimitedServer {
   readonly running: RunningServer;
   /** The program, for its client commands. */
   readonly command: readonly string[];
+  readonly hasVolume: boolean;
   readonly #limitMib: number;
-  readonly #hasVolume: boolean;
   #isStopping = false;
   #last = { cpuMs: 0, starvedMs: 0 };
 
@@ -59,7 +59,7 @@ export class LimitedServer {
     this.running = new RunningServer(workspace, options, port);
     this.command = programs.server;
     this.#limitMib = limitMib;
-    this.#hasVolume = storage !== 'secret';
+    this.hasVolume = storage !== 'secret';
     this.running.launch();
   }
 
@@ -76,7 +76,7 @@ export class LimitedServer {
     this.sample();
     this.#isStopping = true;
     await this.running.process.stop();
-    if (!this.#hasVolume) rmSync(this.running.dataDir, { recursive: true });
+    if (!this.hasVolume) rmSync(this.running.dataDir, { recursive: true });
     mkdirSync(this.running.dataDir, { recursive: true });
     this.#last = { cpuMs: 0, starvedMs: 0 };
     this.running.launch();

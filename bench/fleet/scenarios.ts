@@ -173,6 +173,7 @@ export const scenarios: Readonly<Record<string, (fleet: Fleet) => Promise<void>>
       const lines = await outputOf(fleet, ['mesh', 'connections', '-workloads']);
       return new Set(lines.match(/^\S+ -> \S+\/Deployment\/\S+/gm));
     };
+    if (!server.hasVolume) await fleet.measure('(pruning)', () => untilRunsArePruned(fleet));
     // Servers store what was reported every two seconds.
     await untilEnforced(fleet, changePolicy(fleet));
     const before = await readPairs();
@@ -235,6 +236,21 @@ function changePolicy({ workloads, progress }: Fleet): Promise<number> {
   workloads.putPolicy(cyclic(workloads.all, 0), { spiffeID });
   return progress.expect(spiffeID);
 }
+
+/**
+ * Every five minutes, a server deletes the rows of repeated Jobs and bare pods. The benchmark stores
+ * those of a whole month at once, which no server would have kept, and which take 40 % of the Secret.
+ */
+async function untilRunsArePruned(fleet: Fleet): Promise<number[]> {
+  const command = ['mesh', 'connections', '-workloads', '-namespace', 'team-0'];
+  const countRuns = async () =>
+    (await outputOf(fleet, command)).match(/\/(Job|Pod)\/batch-/g)?.length ?? 0;
+  while ((await countRuns()) > maxKeptRuns) await sleep(5_000);
+  return [];
+}
+
+/** Well above the 16 Jobs and 16 bare pods that stay, and far below a month's. */
+const maxKeptRuns = 200;
 
 /** Blocks an identity until every agent has that block. */
 async function blockOnce({ server, progress }: Fleet): Promise<number> {
