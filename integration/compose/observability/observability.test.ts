@@ -54,10 +54,14 @@ for (const [program, port] of [
     const page = await fetch(`http://${address}:${port}/metrics`);
     const text = await page.text();
     assert.deepEqual(
-      named.filter((name) => !text.includes(`# HELP ${name} `)),
-      // Only a server with a state Secret has these. The drills scrape both.
+      named.filter((name) => !text.includes(`# HELP ${name} `)).sort(),
+      // Only a server in a cluster, with a state Secret, has these. The drills scrape them.
       program === 'server'
-        ? ['spire_server_state_secret_used_ratio', 'spire_server_state_secret_writable']
+        ? [
+            'spire_server_registrar_view_complete',
+            'spire_server_state_secret_used_ratio',
+            'spire_server_state_secret_writable',
+          ]
         : [],
     );
   });
