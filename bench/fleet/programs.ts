@@ -75,7 +75,13 @@ export class LimitedServer {
   async replace(): Promise<void> {
     this.sample();
     this.#isStopping = true;
-    await this.running.process.stop();
+    const { process } = this.running;
+    const startMs = performance.now();
+    process.kill('SIGTERM');
+    await process.exited;
+    console.log(`the server took ${Math.round(performance.now() - startMs)} ms to stop`);
+    if (process.output.includes('Exiting without waiting'))
+      throw new Error('the server exited before it had stored everything');
     if (!this.hasVolume) rmSync(this.running.dataDir, { recursive: true });
     mkdirSync(this.running.dataDir, { recursive: true });
     this.#last = { cpuMs: 0, starvedMs: 0 };

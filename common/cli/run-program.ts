@@ -72,6 +72,8 @@ export interface Program {
   readonly stopped: string;
   readonly crashed: string;
   readonly stdout: NodeJS.WritableStream;
+  /** How long the program may take to stop, if that is more than the default. */
+  readonly shutdownLimitMs?: number | undefined;
   /** If true, collects garbage after a burst of activity, at the cost of a short pause. */
   readonly staysSmall?: boolean;
   start(parts: ProgramParts): Promise<RunningProgram>;
@@ -97,7 +99,8 @@ export async function runProgram(program: Program, io: CliIo): Promise<number> {
   const ended = (io.signal === undefined ? terminationSignal() : abortOf(io.signal)).then(
     (signal) => {
       log.info('Shutting down', { signal });
-      if (io.signal === undefined) exitAfter(shutdownLimitMs, log);
+      if (io.signal === undefined)
+        exitAfter(program.shutdownLimitMs ?? defaultShutdownLimitMs, log);
       ending.abort(new Error('shutdown requested'));
     },
   );
@@ -153,7 +156,7 @@ export async function runProgram(program: Program, io: CliIo): Promise<number> {
 }
 
 /** Above the 5 s that open calls get, and below the 10 s after which Docker kills. Stored state survives any exit. */
-const shutdownLimitMs = 8_000;
+const defaultShutdownLimitMs = 8_000;
 
 function whileStarting({ name }: Program, readyDetails: { err: string }): Checks {
   const state = { live: true, ready: false, readyDetails };

@@ -49,10 +49,10 @@ test('a new pod waits until the ready holder has written everything and stopped'
   assert.equal(api.dataOf('sigil-state-primary')['successor'], undefined);
 });
 
-test('a new pod waits at most 20 seconds for a holder that does not answer', async (t) => {
+test('a new pod waits at most 35 seconds for a holder that does not answer', async (t) => {
   const { reason, clock } = (await setUp(t)).processIn('new');
   await reason();
-  await clock.advance(19_999);
+  await clock.advance(34_999);
   assert.match(await reason(), /handing over/);
   await clock.advance(1);
   assert.equal(await reason(), '');

@@ -106,5 +106,10 @@ function isReady({ status }: KubeObject): boolean {
   return conditions.some((condition) => condition.type === 'Ready' && condition.status === 'True');
 }
 
+/**
+ * How long a server with a state Secret may take to stop. In a large cluster, its last write of the
+ * observed calls takes longer than other programs get. Kubernetes kills a pod after 30 seconds.
+ */
+export const maxShutdownMs = 25_000;
 /** The holder looks for a successor every ten seconds, and then shuts down. */
-export const maxHandoverMs = 20_000;
+export const maxHandoverMs = 10_000 + maxShutdownMs;

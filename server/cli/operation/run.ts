@@ -7,6 +7,7 @@ import { SpiffeError } from '../../../common/errors/spiffe-error.ts';
 import { findOpenMemory } from '../../../common/process/debug-options.ts';
 import { forbidCoreDumps } from '../../../common/native/core-dumps.ts';
 import { startServer } from '../../server.ts';
+import { maxShutdownMs } from '../../state/handover.ts';
 import { configFlags, loadConfig } from './config-flags.ts';
 
 /** The properties of the running process that commands need. */
@@ -35,6 +36,7 @@ export function createRunCommand({ stdout, version, execArgv }: ProgramHost): Co
           'Starting server',
           { data_dir: dataDir, trust_domain_id: `spiffe://${trustDomain}`, version },
         ],
+        shutdownLimitMs: config.stateSecret === undefined ? undefined : maxShutdownMs,
         stopped: 'Server stopped gracefully',
         crashed: 'Fatal run error',
         stdout,
