@@ -138,7 +138,9 @@ async function listFiles(folder: string): Promise<ManifestFile[]> {
   );
 }
 
-async function readManifests({ path, modifiedMs }: ManifestFile): Promise<Manifest[]> {
+async function readManifests({ path, modifiedMs, isEmpty }: ManifestFile): Promise<Manifest[]> {
+  // Under a strict umask, the server may not open the file that `policy suggest >FILE` is about to fill.
+  if (isEmpty) return [];
   const { LineCounter, parseAllDocuments } = await import('yaml');
   const text = findUtf8Text(await readFile(path));
   if (text === undefined) throw new SpiffeError('INVALID_ARGUMENT', `${path}: is not UTF-8 text`);

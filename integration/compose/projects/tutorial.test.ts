@@ -18,9 +18,10 @@ test(
       SIGIL_ENVOY_IMAGE: standIns()['SIGIL_ENVOY_IMAGE'],
     };
     const cwd = temporaryFolder();
+    // The strictest umask, because the containers run as other users.
+    const prelude = `umask 077\n${sigilFunction}`;
     const run = async (commands: string) =>
-      (await promisify(execFile)('bash', ['-ec', `${sigilFunction}\n${commands}`], { cwd, env }))
-        .stdout;
+      (await promisify(execFile)('bash', ['-ec', `${prelude}\n${commands}`], { cwd, env })).stdout;
     t.after(() => run('docker compose -p shop down --volumes'));
     let log = '';
     await followTutorial('compose', 'Write a project', async (commands) => {
