@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { exitCodes, type CliIo } from '../../common/cli/command.ts';
 import { systemClock } from '../../common/clock/clock.ts';
@@ -10,8 +10,8 @@ import { namespaceLabel } from '../../mesh/compose/override.ts';
 import { isFile, isGenerated } from '../../mesh/compose/project-files.ts';
 import { kubernetesName } from '../../mesh/compose/service-workload.ts';
 import { findConsoleLink, type Server } from '../server.ts';
-import { chooseProject, type ProjectChoice } from './choose-project.ts';
-import { policyFolderLabel, replacedFolderWarnings } from './policy-folder.ts';
+import { chooseProject, findComposeFolder, type ProjectChoice } from './choose-project.ts';
+import { pathInStamp, policyFolderLabel, replacedFolderWarnings } from './policy-folder.ts';
 
 /** Returns the server of the project that `chooseProject` finds, and throws as that does. */
 export async function findComposeServer(
@@ -19,8 +19,13 @@ export async function findComposeServer(
   io: CliIo,
 ): Promise<(Server & { readonly project: string }) | undefined> {
   const { env } = io;
-  const server = await chooseProject(choice, env, (ms) => containersOf('sigil-server', env, ms));
+  const server = await chooseProject(choice, env, (timeoutMs) => listServers(env, timeoutMs));
   if (server === undefined) return undefined;
+  if (isStopped(server))
+    throw new SpiffeError(
+      'NOT_FOUND',
+      `the server of the Compose project ${server.project} is not running, and its folder of policies ${pathInStamp(server.policyFolder)} is missing; restore the folder before "sigil compose up --wait", which would otherwise start without policies`,
+    );
   if (choice.project === '' || choice.isChange)
     io.stderr.write(`Using the Compose project ${server.project}.\n`);
   const staleFiles = staleFileWarnings(server.files.split(','));
@@ -46,6 +51,26 @@ export async function findComposeServer(
   };
 }
 
+/**
+ * Lists the running servers. The stopped server of this folder's project counts too if its policies
+ * are missing, because nothing else may show that the project has a mesh.
+ */
+async function listServers(env: Environment, timeoutMs: number) {
+  const here = findComposeFolder();
+  const servers = await allContainersOf('sigil-server', env, timeoutMs);
+  const running = servers.filter((server) => !isStopped(server));
+  if (running.some(({ folder }) => folder === here)) return running;
+  const withoutPolicies = servers.filter(
+    ({ folder, policyFolder }) =>
+      folder === here && policyFolder !== '' && !existsSync(pathInStamp(policyFolder)),
+  );
+  return [...running, ...withoutPolicies];
+}
+
+function isStopped({ state }: { readonly state: string }): boolean {
+  return ['created', 'exited', 'removing', 'dead'].includes(state);
+}
+
 async function consoleLink(project: string, env: Environment): Promise<string> {
   for (;;) {
     const web = (await containersOf('sigil-console', env)).find((one) => one.project === project);
@@ -67,10 +92,16 @@ async function consoleLink(project: string, env: Environment): Promise<string> {
 }
 
 /** Lists the running containers of a service, in all projects. */
-export async function containersOf(service: string, env: Environment, timeoutMs = 30_000) {
+export async function containersOf(service: string, env: Environment) {
+  return (await allContainersOf(service, env)).filter((container) => !isStopped(container));
+}
+
+/** Like `containersOf`, but includes stopped containers. */
+export async function allContainersOf(service: string, env: Environment, timeoutMs = 30_000) {
   const label = (name: string) => `(.Label "${name}")`;
   const fields = {
     id: '.ID',
+    state: '.State',
     ports: '.Ports',
     namespace: label(namespaceLabel),
     policyFolder: label(policyFolderLabel),
@@ -80,7 +111,7 @@ export async function containersOf(service: string, env: Environment, timeoutMs 
   };
   const members = Object.entries(fields).map(([key, value]) => `"${key}":{{json ${value}}}`);
   const filter = `--filter=label=com.docker.compose.service=${service}`;
-  const words = ['ps', filter, `--format={ ${members.join()} }`];
+  const words = ['ps', '--all', filter, `--format={ ${members.join()} }`];
   const { stdout } = await docker({ words, env, timeoutMs });
   return (stdout.match(/.+/g) ?? []).map(
     (line) => JSON.parse(line) as Record<keyof typeof fields, string>,

@@ -17,9 +17,13 @@ export function folderStampOf(folder: string): string {
   return `${existsSync(folder) ? statSync(folder, { bigint: true }).ino : ''}:${folder}`;
 }
 
+export function pathInStamp(stamp: string): string {
+  return stamp.slice(stamp.indexOf(':') + 1);
+}
+
 /** `stamp` is empty for a server that "sigil compose" of this version did not start. */
 export function replacedFolderWarnings(stamp: string): string[] {
-  const folder = stamp.slice(stamp.indexOf(':') + 1);
+  const folder = pathInStamp(stamp);
   if (stamp === '' || stamp === folderStampOf(folder)) return [];
   return [
     `${folder} was removed or replaced, so the server's policies may be behind its files; run "sigil compose up" to apply them`,

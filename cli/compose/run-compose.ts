@@ -36,7 +36,7 @@ import {
   sharedNetworkWarnings,
 } from '../../mesh/compose/warnings.ts';
 import { parseComposeLine, rewriteCommand, splitProjectOptions } from './compose-line.ts';
-import { containersOf } from './compose-server.ts';
+import { allContainersOf } from './compose-server.ts';
 import {
   checkPolicies,
   checkRestart,
@@ -82,7 +82,7 @@ export async function runCompose(words: readonly string[], version: string, io: 
   checkRestart(line.command, policies);
   if (
     planned.isFolderNew &&
-    (await containersOf('sigil-server', env)).some((one) => one.project === project.name)
+    (await allContainersOf('sigil-server', env)).some((one) => one.project === project.name)
   )
     warn(['the folder of policies is gone, so the project will run without its earlier policies']);
   if (command === 'up') {

@@ -93,9 +93,21 @@ test('Docker does not restart the server without the folder of policies, and cre
   );
   assert.equal(existsSync(join(folder, 'sigil-policies')), false);
   assert.match(await sh(call), /denied/);
+  assert.match(await sh('! sigil policy status'), /sigil-policies is missing; restore the folder/);
 
-  assert.match(await sh('umask 077; sigil compose up --wait'), /no policy applies/);
+  assert.match(
+    await sh('umask 077; sigil compose up --wait'),
+    /policies is gone[^]*no policy applies/,
+  );
   await until(call, /answered/);
+});
+
+test('suggest writes a new file of policies under a strict umask', async (t) => {
+  await isUp(t);
+  t.after(() => sh('rm sigil-policies/suggested.yaml'));
+  await sh('umask 077; sigil policy suggest >sigil-policies/suggested.yaml');
+  await sh('chmod -R a+rX sigil-policies');
+  await until('sigil policy status', /default-deny/);
 });
 
 test('up names a folder or file of policies that the server cannot read, and the remedy', async (t) => {
