@@ -12,6 +12,9 @@ import { clientFor } from '../../publication/config-map.ts';
 import { warningRatio } from '../../state/state-format.ts';
 import { trafficUse } from '../../state/stored-traffic.ts';
 
+const shortenRetention =
+  'shorten mesh_observation_retention (policy check then overlooks callers that call less often)';
+
 /** Checks the traffic Secret of a server that has one, and a mesh. */
 export async function checkStoredTraffic(
   config: ServerConfig,
@@ -35,8 +38,7 @@ export async function trafficFindings(
 ): Promise<Finding[]> {
   const { ok, warning } = findingsAbout(`The Secret ${namespace}/${name}`);
   const what = 'space for all observed calls';
-  const fix =
-    'shorten mesh_observation_retention, or move to a volume or PostgreSQL; see docs/storage.md';
+  const fix = `move to a volume or PostgreSQL, or ${shortenRetention}; see docs/storage.md`;
   try {
     const secret = (await api.get(`/api/v1/namespaces/${namespace}/secrets/${name}`, signal)) as {
       readonly data?: { readonly traffic?: string };
@@ -69,7 +71,7 @@ export async function checkObservedRows(
   if (answer === undefined) return { rows: 0, findings: [] };
   const { warning } = findingsAbout(`The mesh of cluster ${JSON.stringify(cluster)}`);
   const what = 'observed calls within their quota';
-  const fix = 'shorten mesh_observation_retention; see docs/mesh-tenants.md';
+  const fix = `${shortenRetention}; see docs/mesh-tenants.md`;
   return {
     rows: answer.observed_rows,
     findings: answer.quota_warnings.map((detail) => warning(what, detail, fix)),
