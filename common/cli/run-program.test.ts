@@ -44,7 +44,7 @@ function createFixture(start: Program['start'], file?: string) {
     }
     return logged;
   };
-  return { run: () => runProgram(program, io), ending, errors, messages };
+  return { run: () => runProgram(program, io), program, io, ending, errors, messages };
 }
 
 test('runProgram stops the program and exits with 0 when shutdown is requested', async () => {
@@ -114,3 +114,21 @@ test('runProgram exits with 0 when shutdown is requested during startup', async 
   ]);
   assert.deepEqual(fixture.errors, []);
 });
+
+for (const [shutdownLimitMs, expectedMs] of [
+  [undefined, 8_000],
+  [25_000, 25_000],
+] as const)
+  test(`after SIGTERM, runProgram gives ${expectedMs} ms to a program whose limit is ${shutdownLimitMs}`, async (t) => {
+    const timeout = t.mock.method(AbortSignal, 'timeout', () => new AbortController().signal);
+    const { program, io } = createFixture(async () => {
+      process.emit('SIGTERM');
+      return { checks: {}, reconfigure: async () => {}, stop: async () => {} };
+    });
+    const { stdin, stdout, stderr, env } = io;
+    await runProgram({ ...program, shutdownLimitMs }, { stdin, stdout, stderr, env });
+    assert.deepEqual(
+      timeout.mock.calls.map((call) => call.arguments),
+      [[expectedMs]],
+    );
+  });
