@@ -190,14 +190,25 @@ export class Drill {
     // A frozen server would keep the lock on its database. The node has its own namespace of processes.
     const stopServer =
       'kill -STOP $(pgrep -x kubelet); kill -9 $(pgrep -f "[r]un -config /etc/sigil/server.conf")';
-    if (isPoweredOff) this.#onSecondNode(stopServer);
+    if (isPoweredOff) this.#onNode(2, stopServer);
     this.#setSecondNode('freeze');
   }
 
   async returnNode(): Promise<void> {
     this.#setSecondNode('thaw');
-    this.#onSecondNode('kill -CONT $(pgrep -x kubelet)');
+    this.#onNode(2, 'kill -CONT $(pgrep -x kubelet)');
     await this.sh('ip link set node2 up');
+  }
+
+  /** Runs `work` while a firewall on node n1 rejects packets to the server's port. */
+  async withServerUnreachable(work: () => Promise<void>): Promise<void> {
+    const rule = 'FORWARD -p tcp --dport 8081 -j REJECT --reject-with tcp-reset';
+    this.#onNode(1, `iptables -I ${rule}`);
+    try {
+      await work();
+    } finally {
+      this.#onNode(1, `iptables -D ${rule}`);
+    }
   }
 
   /** Starts PostgreSQL on n1, and follows the manual up to the second server. */
@@ -240,8 +251,12 @@ export class Drill {
     return this.sh(`helm ${words} -n sigil -f '${this.#path('values.json')}' --wait --timeout 10m`);
   }
 
-  #onSecondNode(script: string): void {
-    execFileSync(this.sigil.cluster.nodes[1]?.nsexec ?? assert.fail(), ['bash', '-ec', script]);
+  #onNode(number: 1 | 2, script: string): void {
+    execFileSync(this.sigil.cluster.nodes[number - 1]?.nsexec ?? assert.fail(), [
+      'bash',
+      '-ec',
+      script,
+    ]);
   }
 
   #setSecondNode(action: 'freeze' | 'thaw'): void {

@@ -84,6 +84,21 @@ suite('a server that keeps its state in a Secret', { skip, timeout: 2_400_000 },
     await drill.sh('kubectl -n sigil get secret sigil-state-primary sigil-state');
   });
 
+  test("the manual's steps list what a diverged copy holds, and end the warning", async (t) => {
+    await isMoved(t);
+    const page = readPage('docs/outages.md');
+    const section = 'Two copies have diverged';
+    // recovery.test.ts lets a server set such a copy aside.
+    await drill.sh(`kubectl -n sigil get secret sigil-state-primary -o json |
+      jq '.metadata = { name: "sigil-state-diverged-1" }' | kubectl -n sigil create -f -`);
+    await drill.untilCheck(page.outputOf(section));
+    const listed = await drill.sh(`cd '${drill.sigil.cluster.folder}'
+      COPY=sigil-state-diverged-1 BACKUP=diverged.tar
+      ${page.commandsOf(section).join('')}`);
+    assert.match(listed, /^block\|.*sa\/blocked\nban\|.*join_token.*\nentry\|.*by-hand$/m);
+    await drill.untilCheck(/ok +a single history of the state/);
+  });
+
   test('the old server keeps serving after an upgrade to a missing image, until the rollback', async (t) => {
     await isMoved(t);
     const holder = await readHolder(drill);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import { readPage } from '../harness/page.ts';
+import { eventually } from '../harness/poll.ts';
 import { prerequisite } from '../harness/prerequisite.ts';
 import { reasonToSkip } from '../kubernetes/cluster/cluster.ts';
 import { assertAlert } from './alerts.ts';
@@ -29,6 +30,58 @@ suite('a server with the default volume', { skip, timeout: 2_400_000 }, () => {
       assert.deepEqual(nodes.match(/\S+/g)?.sort(), ['n1', 'n2']);
     },
   );
+
+  test('the checks name an agent that cannot reach the server, and it returns by itself', async (t) => {
+    await isUpgraded(t);
+    const section = 'An agent cannot reach the server';
+    await drill.underTraffic(t, () =>
+      drill.withServerUnreachable(async () => {
+        await drill.untilOutage(section);
+        await assert.rejects(drill.sh(`NODE=n1\n${page.commandsOf(section).join('')}`), {
+          stdout: /missing +.*server/,
+        });
+        await assertAlert(drill.sigil, 'SigilAgentCannotSync');
+      }),
+    );
+  });
+
+  test("the manual's steps show why an agent is down", async (t) => {
+    await isUpgraded(t);
+    const section = 'An agent is down';
+    await drill.underTraffic(t, async () => {
+      // The rollout stops at the first node.
+      await drill.set('--set agent.image.tag=missing');
+      await drill.untilOutage(section);
+      await assertAlert(drill.sigil, 'SigilAgentAway');
+      const node = /Node (n\d): /.exec(await drill.sh('sigil k8s check || true'))?.[1];
+      const described = await drill.sh(`NODE=${node}\n${page.commandsOf(section).join('')}`);
+      assert.match(described, /ErrImage|ImagePullBackOff/);
+      await drill.sh('helm rollback sigil -n sigil');
+      await drill.untilCheck(/agents that are connected: 2/);
+    });
+  });
+
+  test('a Deployment creates its pod once the webhook is back', async (t) => {
+    await isUpgraded(t);
+    const section = 'The webhook is down';
+    await drill.underTraffic(t, async () => {
+      await drill.sh('kubectl -n sigil scale deployment sigil-webhook --replicas=0');
+      await drill.untilOutage(section);
+      assert.match(await drill.sh(page.commandsOf(section)[0]), /sigil-webhook +0\//);
+      await eventually("the webhook's pods are gone", () =>
+        drill.sh(
+          'test -z "$(kubectl -n sigil get pods -l app.kubernetes.io/name=sigil-webhook -o name)"',
+        ),
+      );
+      await drill.startCaller('late', 'n1');
+      await eventually('the pod is refused', () =>
+        drill.sh('kubectl -n shop get events | grep "late.*failed calling webhook"'),
+      );
+      await drill.sh(`kubectl -n sigil scale deployment sigil-webhook --replicas=2
+        kubectl -n shop rollout status deployment/late --timeout=300s
+        kubectl -n shop delete deployment late`);
+    });
+  });
 
   test('a server that has lost its volume keeps the published root and waits for a restore', async (t) => {
     await isUpgraded(t);

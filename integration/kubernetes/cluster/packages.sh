@@ -12,7 +12,7 @@ apt_get="$here/../../../scripts/apt-get.sh"
 tools=(jq curl openssl)
 unpacked=(etcd-server)
 if [ "${1:-}" = --node ]; then
-  tools+=(containerd runc busybox:busybox-static ip:iproute2 nsenter:util-linux iptables gcc tcpdump)
+  tools+=(containerd runc busybox:busybox-static ip:iproute2 nsenter:util-linux iptables gcc tcpdump sqlite3)
   unpacked+=(containernetworking-plugins)
 fi
 
