@@ -201,7 +201,7 @@ suite('the chart on a kubeadm-like cluster', { skip, timeout: 2_400_000 }, () =>
         // The previous release has no registration.
         await sigil.server('registration', 'plan');
         await replaceAll(
-          `REVISION=1\n${restore}${page.commandsOf('Upgrade and roll back').join('')}`,
+          `REVISION=1\n${restore.replace(' -keepBlocks', '')}${page.commandsOf('Upgrade and roll back').join('')}`,
         );
       });
       assert.equal(await sigil.server('bundle', 'show'), bundle);
