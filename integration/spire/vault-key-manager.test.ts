@@ -144,10 +144,14 @@ test('hashicorp_vault says what to do about a token that has reached its maximum
     explicit_max_ttl: '1s',
   });
   const token_auth = { token: (created['auth'] as { client_token: string }).client_token };
-  const failure = await eventually('the token expires', () =>
+  // The first failure has no advice if the token expires between the login and the next request.
+  await eventually('the token expires', () =>
     open('a', { token_auth }).then(() => undefined, String),
   );
-  assert.match(failure, /has reached its maximum TTL; restart the server with a periodic token/);
+  await assert.rejects(
+    open('a', { token_auth }),
+    /has reached its maximum TTL; restart the server with a periodic token/,
+  );
 });
 
 test("hashicorp_vault honours the variables of Vault's client", async () => {
