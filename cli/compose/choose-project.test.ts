@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../testkit/temporary-folder.ts';
@@ -45,4 +45,19 @@ test("chooseProject reports Docker's failure only where a project is expected", 
   const list = () => Promise.reject(new Error('no Docker'));
   assert.equal(await chooseProject({ project: '' }, {}, list), undefined);
   await assert.rejects(chooseProject({ project: 'shop' }, {}, list), /no Docker/);
+});
+
+test('chooseProject takes a stopped project only by its name or folder, and prefers a running one', async (t) => {
+  let folder = 'shop';
+  t.mock.method(process, 'cwd', () => join(root, folder));
+  symlinkSync(join(root, 'shop'), join(root, 'link'));
+  const stopped = { project: 'old', folder: join(root, 'link'), isStopped: true };
+  const choose = async (project: string, others: typeof running = []) =>
+    (await chooseProject({ project, isChange: true }, {}, async () => [stopped, ...others]))
+      ?.project;
+  assert.equal(await choose(''), 'old');
+  assert.equal(await choose('', running), 'shop');
+  folder = '.';
+  assert.equal(await choose(''), undefined);
+  assert.equal(await choose('old'), 'old');
 });

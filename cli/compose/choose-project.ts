@@ -11,14 +11,21 @@ export interface ProjectChoice {
   readonly isChange?: boolean;
 }
 
+interface Candidate {
+  readonly project: string;
+  readonly folder: string;
+  /** A stopped project is chosen only by its name, or by its folder if no other runs from there. */
+  readonly isStopped?: boolean;
+}
+
 /**
- * Returns the running meshed project that a command is meant for, or undefined if it is meant for a cluster. So that no
- * command reaches a cluster by mistake, throws NOT_FOUND if the project is stopped, and INVALID_ARGUMENT if either may be meant.
+ * Returns the meshed project that a command is meant for, or undefined if it is meant for a cluster. So that no command
+ * reaches a cluster by mistake, throws NOT_FOUND if the project is no candidate, and INVALID_ARGUMENT if either may be meant.
  */
-export async function chooseProject<T extends Readonly<Record<'project' | 'folder', string>>>(
+export async function chooseProject<T extends Candidate>(
   { project: named, isChange = false }: ProjectChoice,
   env: Environment,
-  listRunning: (timeoutMs: number) => Promise<readonly T[]>,
+  listCandidates: (timeoutMs: number) => Promise<readonly T[]>,
 ): Promise<T | undefined> {
   const [file] = env['COMPOSE_FILE']?.split(env['COMPOSE_PATH_SEPARATOR'] || delimiter) ?? [];
   const folders = [file ? dirname(resolve(file)) : [], findComposeFolder() ?? []].flat();
@@ -26,21 +33,27 @@ export async function chooseProject<T extends Readonly<Record<'project' | 'folde
   const isExpected = named !== '' || meshed !== undefined;
   // Docker may be missing or stuck on the machine of somebody who uses only clusters.
   const timeoutMs = isExpected || isChange || folders.length > 0 ? 30_000 : 3000;
-  const running = await listRunning(timeoutMs).catch((error: unknown): readonly T[] => {
+  const candidates = await listCandidates(timeoutMs).catch((error: unknown): readonly T[] => {
     if (isExpected) throw error;
     return [];
   });
-  const byName = running.find(({ project }) => project === (named || env['COMPOSE_PROJECT_NAME']));
+  const running = candidates.filter(({ isStopped }) => !isStopped);
+  const byName = candidates.find(
+    ({ project }) => project === (named || env['COMPOSE_PROJECT_NAME']),
+  );
   if (byName !== undefined) return byName;
   const namesOf = (some: readonly T[]) => some.map(({ project }) => project).join(', ');
   for (const folder of named === '' ? folders : []) {
-    const found = running.filter((one) => prefixOf(one.folder) === prefixOf(folder));
+    const isInFolder = (one: T) => prefixOf(one.folder) === prefixOf(folder);
+    const found = running.filter(isInFolder);
     if (found.length === 1) return found[0];
     if (found.length > 1)
       throw new SpiffeError(
         'INVALID_ARGUMENT',
         `the projects ${namesOf(found)} run from this folder; choose one with --project`,
       );
+    const stopped = candidates.find(isInFolder);
+    if (stopped !== undefined) return stopped;
     if (folder === meshed) break;
   }
   if (isExpected)

@@ -10,7 +10,7 @@ import { namespaceLabel } from '../../mesh/compose/override.ts';
 import { isFile, isGenerated } from '../../mesh/compose/project-files.ts';
 import { kubernetesName } from '../../mesh/compose/service-workload.ts';
 import { findConsoleLink, type Server } from '../server.ts';
-import { chooseProject, findComposeFolder, type ProjectChoice } from './choose-project.ts';
+import { chooseProject, type ProjectChoice } from './choose-project.ts';
 import { pathInStamp, policyFolderLabel, replacedFolderWarnings } from './policy-folder.ts';
 
 /** Returns the server of the project that `chooseProject` finds, and throws as that does. */
@@ -21,10 +21,10 @@ export async function findComposeServer(
   const { env } = io;
   const server = await chooseProject(choice, env, (timeoutMs) => listServers(env, timeoutMs));
   if (server === undefined) return undefined;
-  if (isStopped(server))
+  if (server.isStopped)
     throw new SpiffeError(
       'NOT_FOUND',
-      `the server of the Compose project ${server.project} is not running, and its folder of policies ${pathInStamp(server.policyFolder)} is missing; restore the folder before "sigil compose up --wait", which would otherwise start without policies`,
+      `the server of the Compose project ${server.project} is not running, and its folder of policies ${pathInStamp(server.policyFolder)} is missing; restore the folder before "sigil compose up --wait", which would otherwise start without policies, or choose a cluster with --context`,
     );
   if (choice.project === '' || choice.isChange)
     io.stderr.write(`Using the Compose project ${server.project}.\n`);
@@ -52,19 +52,15 @@ export async function findComposeServer(
 }
 
 /**
- * Lists the running servers. The stopped server of this folder's project counts too if its policies
- * are missing, because nothing else may show that the project has a mesh.
+ * Lists the running servers, and the stopped ones whose policies are missing. Without that folder,
+ * nothing else may show that their project has a mesh.
  */
 async function listServers(env: Environment, timeoutMs: number) {
-  const here = findComposeFolder();
   const servers = await allContainersOf('sigil-server', env, timeoutMs);
-  const running = servers.filter((server) => !isStopped(server));
-  if (running.some(({ folder }) => folder === here)) return running;
-  const withoutPolicies = servers.filter(
-    ({ folder, policyFolder }) =>
-      folder === here && policyFolder !== '' && !existsSync(pathInStamp(policyFolder)),
-  );
-  return [...running, ...withoutPolicies];
+  const isMissing = (stamp: string) => stamp !== '' && !existsSync(pathInStamp(stamp));
+  return servers
+    .map((server) => ({ ...server, isStopped: isStopped(server) }))
+    .filter((server) => !server.isStopped || isMissing(server.policyFolder));
 }
 
 function isStopped({ state }: { readonly state: string }): boolean {
