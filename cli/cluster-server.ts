@@ -95,6 +95,10 @@ async function findServerPod(cluster: UserCluster, choice: ClusterChoice, io: Cl
   const pod = { name: server.metadata.name, namespace: server.metadata.namespace ?? '' };
   if (choice.isChange || isContextOpen || pod.namespace !== (named || usualNamespace))
     io.stderr.write(`Using ${pod.namespace}/${pod.name} in context ${cluster.context}.\n`);
+  // After a failed upgrade, the old pod only waits, and the cause lies in the new one.
+  if (!isReady(server))
+    for (const outage of pods.flatMap((other) => findOutage(other) ?? []))
+      io.stderr.write(`Warning: ${outage}.\n`);
   return { pod, server };
 }
 
@@ -108,6 +112,15 @@ async function listServers(cluster: UserCluster, named: string): Promise<readonl
   });
 }
 
+function isReady({ metadata, status }: KubeObject): boolean {
+  const conditions = (status?.['conditions'] ?? []) as { type: string; status: string }[];
+  return (
+    metadata.deletionTimestamp === undefined &&
+    metadata.labels?.['app.kubernetes.io/component'] !== 'maintenance' &&
+    conditions.some((one) => one.type === 'Ready' && one.status === 'True')
+  );
+}
+
 function readyServerOf(
   pods: readonly KubeObject[],
   context: string,
@@ -115,14 +128,7 @@ function readyServerOf(
   mayBeUnready = false,
 ): KubeObject {
   const namespaces = [...new Set(pods.map(({ metadata }) => metadata.namespace))];
-  const ready = pods.find(({ metadata, status }) => {
-    const conditions = (status?.['conditions'] ?? []) as { type: string; status: string }[];
-    return (
-      metadata.deletionTimestamp === undefined &&
-      metadata.labels?.['app.kubernetes.io/component'] !== 'maintenance' &&
-      conditions.some((one) => one.type === 'Ready' && one.status === 'True')
-    );
-  });
+  const ready = pods.find(isReady);
   const chosen = ready ?? pods.find((pod) => mayBeUnready && findOutage(pod) === undefined);
   if (chosen !== undefined && namespaces.length === 1) return chosen;
   const causes = pods.map(

@@ -115,6 +115,26 @@ suite('a server that keeps its state in a Secret', { skip, timeout: 2_400_000 },
     await drill.assertSameState();
   });
 
+  test('the check leads to the error of a new server that crashes, and the rollback ends the outage', async (t) => {
+    await isMoved(t);
+    const page = readPage('docs/outages.md');
+    await drill.underTraffic(t, async () => {
+      await drill.set(
+        '--set server.keyManager.vault.role=sigil,server.keyManager.vault.address=http://127.0.0.1:1',
+      );
+      await eventually('the advised command prints the cause', async () => {
+        const output = await drill.sh('! sigil k8s check 2>&1');
+        const warning = page.outputOf('A failed upgrade', 1).exec(output) ?? assert.fail(output);
+        assert.match(await drill.sh(warning[0].split('"')[1]), /Vault.*ECONNREFUSED/);
+        return true;
+      });
+      await drill.sh(page.commandsOf('A failed upgrade')[0]);
+      await drill.sh(`kubectl -n sigil rollout status deployment/sigil-server
+        while kubectl -n sigil get pods | grep -q 'server.*Terminating'; do sleep 1; done`);
+    });
+    await drill.assertSameState();
+  });
+
   test("a new pod gets its identity after the server's node dies, and the old server ends when it returns", async (t) => {
     await isMoved(t);
     await drill.underTraffic(

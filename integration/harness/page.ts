@@ -17,9 +17,9 @@ export function readPage(path: string) {
     consoleOf: (heading: string) => find(heading, /^ *\$ (.+)$/gm),
     /** The YAML blocks of a section. */
     yamlOf: (heading: string) => find(heading, /^```yaml\n([^]*?)^```$/gm),
-    /** Returns a pattern for a section's first sample of output, in which `…` stands for any text of a line. */
-    outputOf(heading: string): RegExp {
-      const [sample] = find(heading, /^ *```text\n([^]*?)^ *```$/gm);
+    /** Returns a pattern for one of a section's samples of output, in which `…` stands for any text of a line. */
+    outputOf(heading: string, index = 0): RegExp {
+      const sample = find(heading, /^ *```text\n([^]*?)^ *```$/gm)[index];
       if (sample === undefined) throw new Error(`"${heading}" in ${path} shows no output`);
       const literal = sample.trim().replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&');
       return new RegExp(literal.replaceAll('…', '.*').replaceAll(/\s+/g, '\\s+'));
