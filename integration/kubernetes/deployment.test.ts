@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually, when } from '../harness/poll.ts';
@@ -134,7 +134,15 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 1_20
 
   test('the agent keeps serving during a kubelet restart and uses the kubelet again afterwards', async (t) => {
     await exampleRuns(t);
-    await sigil.onNode('bash', '-c', 'kill -9 $(pgrep -x kubelet)');
+    const stayDown = join(sigil.cluster.folder, 'kubelet-stay-down');
+    writeFileSync(stayDown, '');
+    try {
+      await sigil.onNode('bash', '-c', 'kill -9 $(pgrep -x kubelet)');
+      // An agent that polls would miss a restart that falls between two polls.
+      if (!hasPodsApi) await waitForAgentLog(sigil, /Failed to list pods from the kubelet/);
+    } finally {
+      rmSync(stayDown);
+    }
     assert.deepEqual(await sigil.ask(), verifiedPeers);
     await sigil.kubectl('-n', 'sigil-example', 'delete', 'pod', '-l', 'app=orders');
     assert.deepEqual(await sigil.ask(), verifiedPeers);
@@ -160,7 +168,7 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 1_20
     });
   });
 
-  test('running and restarted containers keep their identities while the API server is unreachable', async (t) => {
+  test('containers keep their identities while the API server is unreachable, and with the Pods API also through a restart', async (t) => {
     await exampleRuns(t);
     const uid = await sigil.podOf('sigil-example', 'app=web', '.metadata.uid');
     const url = await sigil.webUrl();
@@ -168,7 +176,8 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 1_20
     const logStart = kubeletLog().length;
     await sigil.signalApiServer('STOP');
     try {
-      await sigil.killContainer(uid, 'envoy');
+      // The kubelet's /pods learns the ID of a new container only from the API server.
+      if (hasPodsApi) await sigil.killContainer(uid, 'envoy');
       assert.deepEqual(await sigil.ask(url), verifiedPeers);
       // That takes five requests that time out. By then the kubelet's cached authorizations have expired.
       const untilKubeletGivesUp = async () => {
