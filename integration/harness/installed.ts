@@ -23,7 +23,7 @@ interface InstallOptions {
   readonly nodeFolder?: string;
 }
 
-const quickFlags = ['--no-audit', '--no-fund', '--prefer-offline'];
+const quickFlags = ['--no-audit', '--no-fund'];
 const npmTimeoutMs = 900_000;
 
 /** Runs `npm pack` on the checkout and returns the tarball's path. */
