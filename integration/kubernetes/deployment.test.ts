@@ -139,7 +139,11 @@ suite('Sigil deployed from its manifests', { skip: reasonToSkip(), timeout: 1_20
     try {
       await sigil.onNode('bash', '-c', 'kill -9 $(pgrep -x kubelet)');
       // An agent that polls would miss a restart that falls between two polls.
-      if (!hasPodsApi) await waitForAgentLog(sigil, /Failed to list pods from the kubelet/);
+      if (!hasPodsApi)
+        await eventually('a poll has failed', () =>
+          // kubectl logs needs the kubelet.
+          sigil.follow("grep -r 'Failed to list pods from the kubelet' /var/log/pods"),
+        );
     } finally {
       rmSync(stayDown);
     }
