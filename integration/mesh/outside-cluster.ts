@@ -57,7 +57,8 @@ export function testOutsideCallers(deployment: () => Deployment): void {
   async function upgrade(machine: object): Promise<void> {
     const values = {
       server: {
-        service: { type: 'NodePort' },
+        // Otherwise a node that forwards a call hides the address that the network policy admits.
+        service: { type: 'NodePort', externalTrafficPolicy: 'Local' },
         extraPlugins: 'NodeAttestor "join_token" { plugin_data {} }',
       },
       networkPolicy: { agentsFrom: [{ ipBlock: { cidr: '10.99.0.0/24' } }] },
@@ -129,9 +130,12 @@ export function testOutsideCallers(deployment: () => Deployment): void {
       await upgrade(machine);
       report = await addMachine('report');
       await report.shell(`'${process.execPath}' integration/mesh/application.ts >/dev/null 2>&1 &`);
+      const serverNode =
+        await sh(`kubectl -n sigil get pods -l app.kubernetes.io/name=sigil-server \
+        -o go-template='{{range .items}}{{if not .metadata.deletionTimestamp}}{{.status.hostIP}}{{end}}{{end}}'`);
       report.configureAgent({
         trustDomain: 'example.org',
-        server: [addresses.node, await nodePortOf('sigil', 'sigil-server')],
+        server: [serverNode, await nodePortOf('sigil', 'sigil-server')],
         bundlePem: await server('bundle show'),
         joinToken: (await server(`token generate -spiffeID ${machine.spec.agent}`)).trim(),
       });
